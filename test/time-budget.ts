@@ -15,7 +15,7 @@ export const FIRST = [
   'test/upgrade/node-by-node.deep.test.ts',
   'test/end-to-end/cluster/rollout.test.ts',
   'test/package/install.test.ts',
-  'test/api/page/dashboard.deep.test.ts',
+  'test/dashboard/dashboard.deep.test.ts',
   'test/simulation/whole-node/membership.test.ts',
   'test/end-to-end/storage/storage-faults.test.ts',
   'test/end-to-end/api/linearizable.test.ts',

@@ -29,7 +29,7 @@ import { toScripts } from './chunk-script.mjs';
 const ROOT = join(import.meta.dirname, '..');
 const SOURCE = join(ROOT, 'src');
 const DIST = join(ROOT, 'dist');
-const PAGE_SOURCE = join(SOURCE, 'api', 'page', 'browser');
+const PAGE_SOURCE = join(SOURCE, 'dashboard');
 const PAGE = join(DIST, 'api', 'page', 'assets', 'app.js');
 const COMMAND = join(DIST, 'cli', 'main.js');
 const PAST_MAIN = join(SOURCE, 'node', 'services', 'past-main.ts');

@@ -7,7 +7,7 @@ import {
   withDescription,
 } from '../src/api/openapi/json-schemas.ts';
 import { COMMON_GROUP_PROJECTIONS } from '../src/projections/groups/group-projections.ts';
-import type { CommandRule, Projection } from '../src/projections/machine/projection.ts';
+import type { CommandRule, Projection } from '../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../src/projections/registry.ts';
 
 const INTRODUCTION = `# Commands

@@ -13,18 +13,18 @@ import { LruMap } from '../base/lru-map.ts';
 import type { Milliseconds } from '../base/time.ts';
 import type { SubjectKind } from '../base/subject.ts';
 import type { Story } from '../projections/why/story.ts';
-import { Addresses } from './addresses.ts';
-import { AssignmentCalls, GroupCalls, LogCalls } from './area-calls.ts';
-import { LockCalls } from './lock-calls.ts';
-import type { WorkFilter } from './capacity.ts';
-import { Calls, type ListOptions, type WriteOptions } from './calls.ts';
-import { createChannel } from './channel.ts';
-import { checkHeaders, checkOptions } from './checks.ts';
-import { ClusterCalls } from './cluster-calls.ts';
-import { type Environment, realEnvironment } from './environment.ts';
-import { JobCalls } from './job-calls.ts';
-import { Measuring } from './measuring.ts';
-import type { WorkHandler } from './reporting.ts';
+import { Addresses } from './connection/addresses.ts';
+import { AssignmentCalls, GroupCalls, LogCalls } from './calls/area-calls.ts';
+import { LockCalls } from './calls/lock-calls.ts';
+import type { WorkFilter } from './worker/capacity.ts';
+import { Calls, type ListOptions, type WriteOptions } from './calls/calls.ts';
+import { createChannel } from './connection/channel.ts';
+import { checkHeaders, checkOptions } from './connection/checks.ts';
+import { ClusterCalls } from './calls/cluster-calls.ts';
+import { type Environment, realEnvironment } from './connection/environment.ts';
+import { JobCalls } from './calls/job-calls.ts';
+import { Measuring } from './calls/measuring.ts';
+import type { WorkHandler } from './worker/reporting.ts';
 import {
   type Call,
   type CallOptions,
@@ -33,23 +33,23 @@ import {
   type Reply,
   Requests,
   type RequestsOptions,
-} from './requests.ts';
-import { ResultFiles } from './result-files.ts';
-import { NodeCalls } from './node-calls.ts';
-import { OutputCalls } from './output-calls.ts';
-import { PastCalls } from './past-calls.ts';
-import { readMessages, type StreamAddress } from './stream.ts';
-import { type SubscribeOptions, followLog } from './subscription.ts';
-import { jsonOverHttp } from './transport.ts';
-import type { FollowedEntry, Written } from './types.ts';
-import { OverviewCalls } from './overview-calls.ts';
-import { readStory, type StoryRange } from './why-calls.ts';
-import { QueueCalls, WorkCalls } from './work-calls.ts';
-import { WorkerChannel } from './worker-channel.ts';
-import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './queue-worker.ts';
-import { TrainingCalls } from './training-calls.ts';
-import { ProofCalls } from './proof-calls.ts';
-import { WebhookCalls } from './webhook-calls.ts';
+} from './connection/requests.ts';
+import { ResultFiles } from './worker/result-files.ts';
+import { NodeCalls } from './calls/node-calls.ts';
+import { OutputCalls } from './calls/output-calls.ts';
+import { PastCalls } from './calls/past-calls.ts';
+import { readMessages, type StreamAddress } from './connection/stream.ts';
+import { type SubscribeOptions, followLog } from './events/subscription.ts';
+import { jsonOverHttp } from './connection/transport.ts';
+import type { FollowedEntry, Written } from './calls/types.ts';
+import { OverviewCalls } from './calls/overview-calls.ts';
+import { readStory, type StoryRange } from './calls/why-calls.ts';
+import { QueueCalls, WorkCalls } from './calls/work-calls.ts';
+import { WorkerChannel } from './worker/worker-channel.ts';
+import { QueueWorker, type QueueWorkerParts, type WorkOptions } from './worker/queue-worker.ts';
+import { TrainingCalls } from './calls/training-calls.ts';
+import { ProofCalls } from './calls/proof-calls.ts';
+import { WebhookCalls } from './calls/webhook-calls.ts';
 
 const TIMEOUT_MS: Milliseconds = 30_000;
 
@@ -239,19 +239,19 @@ export function connect(urls: string | readonly string[], options?: ConnectOptio
   return new Client(urls, options);
 }
 
-export { type ErrorCode, QuorateError } from './errors.ts';
-export type { ListOptions, ReadOptions, WriteOptions } from './calls.ts';
-export type { Call, CallOptions, Reply } from './requests.ts';
-export { type WorkContext, type WorkEvent, WorkFailure, type WorkHandler } from './reporting.ts';
-export { WorkStopped } from './lease.ts';
-export type { WorkFilter } from './capacity.ts';
-export type { LogsQuery, OutputQuery, WorkOutput } from './output-calls.ts';
-export type { WorkOptions } from './queue-worker.ts';
-export type { Training, TrainingReport, TrainingSetup } from './training-calls.ts';
-export type { Webhook, WebhookSetup } from './webhook-calls.ts';
+export { type ErrorCode, QuorateError } from './connection/errors.ts';
+export type { ListOptions, ReadOptions, WriteOptions } from './calls/calls.ts';
+export type { Call, CallOptions, Reply } from './connection/requests.ts';
+export { type WorkContext, type WorkEvent, WorkFailure, type WorkHandler } from './worker/reporting.ts';
+export { WorkStopped } from './worker/lease.ts';
+export type { WorkFilter } from './worker/capacity.ts';
+export type { LogsQuery, OutputQuery, WorkOutput } from './calls/output-calls.ts';
+export type { WorkOptions } from './worker/queue-worker.ts';
+export type { Training, TrainingReport, TrainingSetup } from './calls/training-calls.ts';
+export type { Webhook, WebhookSetup } from './calls/webhook-calls.ts';
 export type { WaitReason, WorkExplanation } from '../projections/why/explanation.ts';
-export type { PastProgress } from './past.ts';
-export type { Diff, DiffRange, RowChange } from './past-calls.ts';
+export type { PastProgress } from './connection/past.ts';
+export type { Diff, DiffRange, RowChange } from './calls/past-calls.ts';
 export type { Story, StoryStep } from '../projections/why/story.ts';
 export type {
   ActivityStep,
@@ -267,16 +267,16 @@ export type {
   TimelineRow,
   TimelineStep,
 } from '../api/responses/overview.ts';
-export type { FleetFilter, TimeWindow } from './overview-calls.ts';
-export type { StoryRange } from './why-calls.ts';
-export type { Measuring } from './measuring.ts';
-export type { SubscribeOptions } from './subscription.ts';
-export type { HeldJob } from './area-calls.ts';
-export type { HeldLock } from './lock-calls.ts';
-export type { ClaimRequest, Failure, HeldWork, WorkListing } from './work-calls.ts';
-export type { Waited, WaitedItem, WaitOptions } from './work-wait.ts';
-export type { BulkOptions, BulkOutcome, BulkSelection, WorkSelection } from './work-bulk.ts';
-export type { Dependencies } from './dependencies.ts';
+export type { FleetFilter, TimeWindow } from './calls/overview-calls.ts';
+export type { StoryRange } from './calls/why-calls.ts';
+export type { Measuring } from './calls/measuring.ts';
+export type { SubscribeOptions } from './events/subscription.ts';
+export type { HeldJob } from './calls/area-calls.ts';
+export type { HeldLock } from './calls/lock-calls.ts';
+export type { ClaimRequest, Failure, HeldWork, WorkListing } from './calls/work-calls.ts';
+export type { Waited, WaitedItem, WaitOptions } from './calls/work-wait.ts';
+export type { BulkOptions, BulkOutcome, BulkSelection, WorkSelection } from './calls/work-bulk.ts';
+export type { Dependencies } from './calls/dependencies.ts';
 export type {
   Assignment,
   ClaimedWork,
@@ -301,4 +301,4 @@ export type {
   WorkItem,
   WorkStats,
   Written,
-} from './types.ts';
+} from './calls/types.ts';

@@ -1,6 +1,6 @@
 /**
  * Detects whether this node's log was restored from an older copy and must therefore begin a new history
- * (`projections/machine/histories.ts`).
+ * (`projections/state-machine/histories.ts`).
  *
  * ```
  *  the store was copied here ──────────┐
@@ -37,9 +37,9 @@ import {
   requiredGroupHistory,
   deriveGroupHistory,
   type NewHistory,
-} from '../projections/machine/histories.ts';
-import type { ReadonlyTables } from '../projections/machine/projection.ts';
-import { rulesInForce } from '../projections/machine/rules.ts';
+} from '../projections/state-machine/histories.ts';
+import type { ReadonlyTables } from '../projections/state-machine/projection.ts';
+import { rulesInForce } from '../projections/state-machine/rules.ts';
 import type { Group } from '../protocols/group/group.ts';
 import type { Check } from '../protocols/membership/checks.ts';
 

@@ -16,7 +16,7 @@ import type { NewHistories } from './new-histories.ts';
 import { realClock, yieldTurn } from '../base/real-clock.ts';
 import { startSoloEngine } from './engines/solo.ts';
 import { isDeepStrictEqual } from 'node:util';
-import { queueRow } from '../projections/work-queue/queues.ts';
+import { queueRow } from '../projections/work-queue/items/queues.ts';
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
 

@@ -8,20 +8,20 @@ import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
 import { groups, noteJobInGroup } from './groups/groups.ts';
 import { releaseJobClaimsOf } from './groups/release-claims.ts';
 import { locks } from './locks/locks.ts';
-import { histories } from './machine/histories.ts';
-import type { Projection, RuleContext } from './machine/projection.ts';
-import { withReactions } from './machine/reactions.ts';
-import { rules } from './machine/rules.ts';
-import { sessions } from './machine/sessions.ts';
+import { histories } from './state-machine/histories.ts';
+import type { Projection, RuleContext } from './state-machine/projection.ts';
+import { withReactions } from './state-machine/reactions.ts';
+import { rules } from './state-machine/rules.ts';
+import { sessions } from './state-machine/sessions.ts';
 import { createNodesProjection } from './nodes/nodes.ts';
 import { stats } from './stats/stats.ts';
 import { RUN_REACTIONS } from './training/runs.ts';
 import { training } from './training/training.ts';
 import { WEBHOOK_REACTIONS, withLeaderEvents } from './webhooks/reactions.ts';
 import { webhooks } from './webhooks/webhooks.ts';
-import { bench } from './work-queue/bench.ts';
+import { bench } from './work-queue/holders/bench.ts';
 import { endClaimsOf } from './work-queue/duties.ts';
-import { FAILING_REACTIONS } from './work-queue/failing-nodes.ts';
+import { FAILING_REACTIONS } from './work-queue/holders/failing-nodes.ts';
 import { workQueue } from './work-queue/work-queue.ts';
 
 /** Releases or reassigns the work and jobs of a node that died or left. */

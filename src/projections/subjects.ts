@@ -8,7 +8,7 @@
  */
 import type { Subject, SubjectKind } from '../base/subject.ts';
 import type { Command } from '../log/format/command.ts';
-import type { Outcome } from './machine/outcome.ts';
+import type { Outcome } from './state-machine/outcome.ts';
 
 export const SUBJECTS_VERSION = 1;
 

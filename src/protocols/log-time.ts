@@ -12,7 +12,7 @@
  * decrease. The wall clock of a cluster combines the clocks of its nodes (`membership/peer-clocks.ts`).
  */
 import type { Clock, Milliseconds } from '../base/time.ts';
-import { SLEW } from '../projections/machine/real-time.ts';
+import { SLEW } from '../projections/state-machine/real-time.ts';
 
 export class LogTime {
   readonly #clock: Clock;

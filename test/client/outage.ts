@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest';
 import { realClock } from '../../src/base/real-clock.ts';
 import type { Clock } from '../../src/base/time.ts';
 import { connect, type WorkEvent, type WorkOptions } from '../../src/client/client.ts';
-import type { Environment } from '../../src/client/environment.ts';
+import type { Environment } from '../../src/client/connection/environment.ts';
 import { until } from '../support/condition.ts';
 import { Link } from '../support/faults/proxy.ts';
 import { type Served, startWorker } from './served.ts';

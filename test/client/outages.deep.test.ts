@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { encodeResult, type FinishedResult } from '../../src/client/result-files.ts';
+import { encodeResult, type FinishedResult } from '../../src/client/worker/result-files.ts';
 import { until } from '../support/condition.ts';
 import { HELD } from '../support/faults/proxy.ts';
 import { temporaryFolder } from '../support/folder.ts';

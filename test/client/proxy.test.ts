@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
 import { readProxyChoice } from '../../src/base/env-proxy.ts';
 import { connect } from '../../src/client/client.ts';
-import { networkWith } from '../../src/client/environment.ts';
+import { networkWith } from '../../src/client/connection/environment.ts';
 import { until } from '../support/condition.ts';
 import { type ProxyBehaviour, startProxy } from '../support/forward-proxy.ts';
 import { freePorts } from '../support/processes/free-ports.ts';

@@ -7,11 +7,11 @@ import type {
   WorkHandler,
   WorkOptions,
 } from '../../src/client/client.ts';
-import { type Environment, realEnvironment, type Socket } from '../../src/client/environment.ts';
+import { type Environment, realEnvironment, type Socket } from '../../src/client/connection/environment.ts';
 import type { Entry } from '../../src/log/format/command.ts';
 import type { Clock } from '../../src/base/time.ts';
 import { realClock } from '../../src/base/real-clock.ts';
-import { type KeyRow, KEYS, KEYS_MAX } from '../../src/projections/machine/sessions.ts';
+import { type KeyRow, KEYS, KEYS_MAX } from '../../src/projections/state-machine/sessions.ts';
 import type { Table } from '../../src/projections/tables/table.ts';
 import { type NodeChanges, type RunningNode, startNode } from '../support/api/running-node.ts';
 

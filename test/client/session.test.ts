@@ -1,10 +1,10 @@
 /** The client applies each command once, at any rate, whatever other callers do to the table of keys. */
 import { describe, expect, test } from 'vitest';
 import { type Client, connect, type QuorateError } from '../../src/client/client.ts';
-import { realEnvironment } from '../../src/client/environment.ts';
+import { realEnvironment } from '../../src/client/connection/environment.ts';
 import { realClock } from '../../src/base/real-clock.ts';
-import { CLIENT_SESSIONS } from '../../src/projections/machine/client-sessions.ts';
-import { KEYS } from '../../src/projections/machine/sessions.ts';
+import { CLIENT_SESSIONS } from '../../src/projections/state-machine/client-sessions.ts';
+import { KEYS } from '../../src/projections/state-machine/sessions.ts';
 import type { Table } from '../../src/projections/tables/table.ts';
 import { until } from '../support/api/running-node.ts';
 import {

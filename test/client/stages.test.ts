@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { realClock } from '../../src/base/real-clock.ts';
 import { connect } from '../../src/client/client.ts';
-import type { Dependencies } from '../../src/client/dependencies.ts';
+import type { Dependencies } from '../../src/client/calls/dependencies.ts';
 import { ONE_TOKEN, startMachineNode } from '../api/access/machine-node.ts';
 import { TOKENS } from '../api/access/token-node.ts';
 import { until } from '../support/condition.ts';

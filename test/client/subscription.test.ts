@@ -4,7 +4,7 @@ import { array, assert, asyncProperty, integer } from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { connect, type LogEntry } from '../../src/client/client.ts';
-import { realEnvironment, type Socket } from '../../src/client/environment.ts';
+import { realEnvironment, type Socket } from '../../src/client/connection/environment.ts';
 import { hurried, serveNode } from './served.ts';
 
 /** Sockets that the test can cut, as a network would. */

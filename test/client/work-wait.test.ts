@@ -1,7 +1,7 @@
 /** `work.wait`, `quorate work wait` and their route, on a running node. */
 import { expect, test } from 'vitest';
 import { type Client, connect } from '../../src/client/client.ts';
-import type { Waited } from '../../src/client/work-wait.ts';
+import type { Waited } from '../../src/client/calls/work-wait.ts';
 import { quorate } from '../cli/command.ts';
 import { until } from '../support/condition.ts';
 import { failing, type Fate, hurried, type Served, serveUpgradedNode } from './served.ts';

@@ -9,9 +9,9 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { decodeEntry } from '../../src/log/format/command.ts';
 import { readFrame } from '../../src/log/format/frame.ts';
 import { Log } from '../../src/log/log.ts';
-import { Machine } from '../../src/projections/machine/machine.ts';
+import { Machine } from '../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { restoreSnapshot } from '../../src/projections/machine/snapshot.ts';
+import { restoreSnapshot } from '../../src/projections/state-machine/snapshot.ts';
 import { Group } from '../../src/protocols/group/group.ts';
 import type { RecordedEntry } from '../../src/protocols/group/history.ts';
 import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';

@@ -9,7 +9,8 @@ const ROOT = join(import.meta.dirname, '../..');
 const ORDER = `
   base
   log/format log/proofs log/store log/leveldb log/read log/write log/snapshots log/recovery log/offline log
-  projections/tables projections/machine projections/placement projections/nodes projections/work-queue
+  projections/tables projections/state-machine projections/placement projections/nodes
+  projections/work-queue/items projections/work-queue/scheduling projections/work-queue/holders projections/work-queue
   projections/locks projections/assignments projections/jobs projections/dc-jobs projections/stats
   projections/webhooks projections/training projections/groups projections projections/history projections/why
   protocols protocols/transport protocols/membership protocols/catch-up protocols/replica protocols/solo protocols/raft/core
@@ -19,8 +20,11 @@ const ORDER = `
   api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/stream api/openapi
   api/admin api/routes api/compat api/page api/server
   node/etcd node/engines node/services node
-  client api/page/browser api/page/browser/views
-  cli/terminal cli/log cli/backup cli/cluster cli/node cli/service/submit cli/service cli/worker cli/lock cli
+  client/connection client/calls client/events client/worker client
+  dashboard dashboard/views
+  worker/output worker/processes worker/gpus worker
+  cli/terminal cli/log/sources cli/log/proofs cli/log
+  cli/backup cli/cluster cli/node cli/service/submit cli/service cli/worker cli/lock cli
 `
   .trim()
   .split(/\s+/)

@@ -4,7 +4,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Asking } from '../api/ask.ts';
 import { type RunningNode, startNode } from '../support/api/running-node.ts';
-import { browser, type Look, LOOKS, visit, wrongWith } from '../api/page/browser.ts';
+import { browser, type Look, LOOKS, visit, wrongWith } from '../dashboard/browser.ts';
 
 let node: RunningNode;
 let url: string;

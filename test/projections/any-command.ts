@@ -7,8 +7,8 @@
  */
 import * as fc from 'fast-check';
 import { z } from 'zod';
-import type { Machine } from '../../src/projections/machine/machine.ts';
-import type { Projection } from '../../src/projections/machine/projection.ts';
+import type { Machine } from '../../src/projections/state-machine/state-machine.ts';
+import type { Projection } from '../../src/projections/state-machine/projection.ts';
 
 /** The part of JSON Schema that command schemas are made of. */
 interface Shape {

@@ -10,15 +10,15 @@ import {
   packr,
 } from '../../src/log/format/command.ts';
 import { stampFrame } from '../../src/log/format/frame.ts';
-import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
-import type { Outcome } from '../../src/projections/machine/outcome.ts';
+import { Machine, type MachineOptions } from '../../src/projections/state-machine/state-machine.ts';
+import type { Outcome } from '../../src/projections/state-machine/outcome.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotCut,
   type SnapshotRoots,
-} from '../../src/projections/machine/snapshot.ts';
+} from '../../src/projections/state-machine/snapshot.ts';
 import { type Intent, proposed } from '../support/projections/command-table.ts';
 import { START } from './timeline.ts';
 

@@ -1,4 +1,4 @@
-import type { Machine } from '../../src/projections/machine/machine.ts';
+import type { Machine } from '../../src/projections/state-machine/state-machine.ts';
 import type { ProposalResponse } from '../../src/protocols/group/proposal-response.ts';
 import { NodeMemory } from '../../src/protocols/group/node-memory.ts';
 

@@ -4,14 +4,14 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Machine } from '../../src/projections/machine/machine.ts';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
+import { Machine } from '../../src/projections/state-machine/state-machine.ts';
+import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
-} from '../../src/projections/machine/snapshot.ts';
+} from '../../src/projections/state-machine/snapshot.ts';
 import { aimedAt, type AnyCommand, anyCommandOf } from './any-command.ts';
 import { expectDerivedFromRows, stateOf, Timeline } from './timeline.ts';
 import { runs } from '../property-runs.ts';

@@ -1,12 +1,12 @@
 /** I3: the same prefix gives the same outcomes and the same tables, whichever way a machine came by it. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
-import type { Outcome } from '../../src/projections/machine/outcome.ts';
-import { rootsAt } from '../../src/projections/machine/past-roots.ts';
-import type { Due } from '../../src/projections/machine/projection.ts';
+import { Machine, type MachineOptions } from '../../src/projections/state-machine/state-machine.ts';
+import type { Outcome } from '../../src/projections/state-machine/outcome.ts';
+import { rootsAt } from '../../src/projections/state-machine/past-roots.ts';
+import type { Due } from '../../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
-import { cutSnapshot } from '../../src/projections/machine/snapshot.ts';
+import { cutSnapshot } from '../../src/projections/state-machine/snapshot.ts';
 import { Chronicle, encoded, knowledgeOf, restoredFrom } from './chronicle.ts';
 import { ABANDONING, anyStep, BENCHING, type Step } from '../support/projections/any-history.ts';
 import { RECIPES } from '../support/projections/command-table.ts';

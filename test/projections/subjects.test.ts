@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { parseSubject, parseSubjects } from '../../src/base/subject.ts';
-import type { Outcome } from '../../src/projections/machine/outcome.ts';
+import type { Outcome } from '../../src/projections/state-machine/outcome.ts';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import {
   OPAQUE_FIELDS,

@@ -4,9 +4,9 @@
  */
 import { expect } from 'vitest';
 import type { Entry } from '../../src/log/format/command.ts';
-import { Machine, type MachineOptions } from '../../src/projections/machine/machine.ts';
+import { Machine, type MachineOptions } from '../../src/projections/state-machine/state-machine.ts';
 import { compareKeys, type IndexKey } from '../../src/projections/tables/ordered-index.ts';
-import type { Fact, Outcome } from '../../src/projections/machine/outcome.ts';
+import type { Fact, Outcome } from '../../src/projections/state-machine/outcome.ts';
 import type { IndexDefinition } from '../../src/projections/tables/row-index.ts';
 import type { Table } from '../../src/projections/tables/table.ts';
 

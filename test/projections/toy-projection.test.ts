@@ -7,7 +7,7 @@
  */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { refuse } from '../../src/projections/machine/outcome.ts';
+import { refuse } from '../../src/projections/state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -18,7 +18,7 @@ import {
   projection,
   type ReadonlyTables,
   type RuleContext,
-} from '../../src/projections/machine/projection.ts';
+} from '../../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { defineTable } from '../../src/projections/tables/define-table.ts';
 import { expectDerivedFromRows, factsOf, stateOf, Timeline } from './timeline.ts';

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { SETTING_NAMES } from '../../src/config/settings.ts';
-import { STATUSES } from '../../src/projections/work-queue/work-table.ts';
+import { STATUSES } from '../../src/projections/work-queue/items/work-table.ts';
 import { settingsPage } from '../../tools/settings-page.ts';
 import { PROJECT } from '../docs/blocks.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { freePorts } from '../support/processes/free-ports.ts';
 import { connect } from '../../src/client/client.ts';
-import { RULES_VERSION } from '../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
 import { ClusterProcesses } from '../support/processes/cluster-processes.ts';
 import { until } from '../support/condition.ts';
 import { NodeProcess } from '../support/processes/node-process.ts';

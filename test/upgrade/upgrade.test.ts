@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { encodeCommand } from '../../src/log/format/command.ts';
 import { stampFrame } from '../../src/log/format/frame.ts';
-import { rules, rulesInForce } from '../../src/projections/machine/rules.ts';
+import { rules, rulesInForce } from '../../src/projections/state-machine/rules.ts';
 import type { Support } from '../../src/protocols/upgrade/rules-support.ts';
 import {
   FINISHED_AFTER_MS,

@@ -33,7 +33,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B78'],
     patches: [
       {
-        file: 'projections/machine/sessions.ts',
+        file: 'projections/state-machine/sessions.ts',
         find: 'put({ ...row, last_seq: seq, last_at: moment.at });',
         replace: 'put({ ...row, last_at: moment.at });',
       },
@@ -45,13 +45,13 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B78'],
     patches: [
       {
-        file: 'projections/machine/snapshot.ts',
+        file: 'projections/state-machine/snapshot.ts',
         find: '    .map((table) => ({ definition: table.definition, ...table.all() }));',
         replace:
           "    .map((table) => ({ definition: table.definition, ...(table.definition.name === 'keys' ? { keys: [], kept: [] } : table.all()) }));",
       },
     ],
-    tests: ['test/projections/machine/sessions.test.ts'],
+    tests: ['test/projections/state-machine/sessions.test.ts'],
   },
   {
     name: 'unknown-outcomes-are-asked-again',
@@ -85,12 +85,12 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: [],
     patches: [
       {
-        file: 'projections/machine/token.ts',
+        file: 'projections/state-machine/token.ts',
         find: 'Math.max(at * TOKENS_PER_MS - after, former + 1)',
         replace: 'Math.max(at * 0 - after, former + 1)',
       },
     ],
-    tests: ['test/projections/machine/histories.test.ts'],
+    tests: ['test/projections/state-machine/histories.test.ts'],
   },
   {
     name: 'cut-off-nodes-are-silent',

@@ -7,9 +7,9 @@ import { TYPE_FILTER } from '../../src/api/validation/type-filter.ts';
 import { QUEUE_BYTES_MAX } from '../../src/log/write/backpressure.ts';
 import { ASSIGNMENTS } from '../../src/projections/assignments/assignment-table.ts';
 import { GROUPS } from '../../src/projections/groups/group-table.ts';
-import { HISTORIES } from '../../src/projections/machine/histories.ts';
+import { HISTORIES } from '../../src/projections/state-machine/histories.ts';
 import { TRAINING } from '../../src/projections/training/training-table.ts';
-import { TURNS } from '../../src/projections/work-queue/turns.ts';
+import { TURNS } from '../../src/projections/work-queue/scheduling/turns.ts';
 import {
   GroupRejoiner,
   type GroupRejoinerOptions,

@@ -19,12 +19,12 @@ const SUITE = {
   ],
   websockets: ['api/stream/{stream,calls,memory.deep,proposals,reads,in-cluster.deep}'],
   tokens: ['api/access/{tokens,tokens-file}', 'api/admin/session'],
-  retriesAndHistories: ['projections/machine/{sessions,histories}'],
+  retriesAndHistories: ['projections/state-machine/{sessions,histories}'],
   work: [
     'projections/work-queue/{add-work,dependency-failures,duties,holder-commands,operator-commands,trimming,weights}',
     'projections/{assignments,locks,jobs,dc-jobs,stats,nodes}/*',
     'projections/placement/gpu-power',
-    'cli/worker/item-process',
+    'worker/processes/item-process',
   ],
   groups: [
     'projections/groups/groups',
@@ -38,7 +38,7 @@ const SUITE = {
     'log/recovery/{quarantine,damage}',
     'log/snapshots/retention',
     'projections/tables/{undo-ring,page}',
-    'projections/machine/outcome-chain',
+    'projections/state-machine/outcome-chain',
     'protocols/group/{snapshots,duties,node-memory}',
     'cli/log/reader-gone',
     'end-to-end/node/memory',

@@ -13,7 +13,7 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Clock } from '../../base/time.ts';
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { checkLocalHost, type HostCheck } from './host.ts';
 import { beyondMachine } from './machine-rights.ts';

@@ -5,9 +5,9 @@
  * is listed here. The rules check who holds an item (`projections/work-queue/machine-tokens.ts`).
  */
 import type { Command } from '../../log/format/command.ts';
-import type { Fact } from '../../projections/machine/outcome.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import type { Fact } from '../../projections/state-machine/outcome.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import {
   MACHINE_TOKENS_SINCE,
   NO_GOSSIP_ROLE,

@@ -1,5 +1,5 @@
 /** The roles in ascending order. Each role includes the permissions of the roles before it. */
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 
 export const ROLES = ['reader', 'worker', 'operator', 'admin'] as const satisfies readonly Role[];
 

@@ -16,9 +16,9 @@
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
 import { machineActor } from '../../projections/work-queue/machine-tokens.ts';
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 import { describeSyntaxError } from '../../base/json-errors.ts';
 import { RESERVED_ACTORS, ROLES } from './roles.ts';
 

@@ -3,8 +3,8 @@
  * snapshot is taken on the node that receives the request.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import {
   type ChangeRefusal,
   type Configuration,

@@ -3,7 +3,7 @@
  * commands that are blocked until an operator finishes an upgrade, because a rolling upgrade waits for each node to be
  * ready.
  */
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { removalOf, describeRemoval } from '../state/node-role.ts';

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { assignmentStatistics } from '../../projections/assignments/assignment-queries.ts';
 import { listWork, type WorkView, workView } from '../../projections/work-queue/queries.ts';
-import { STATUSES } from '../../projections/work-queue/work-table.ts';
+import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { ok, refusal } from '../endpoint/endpoint.ts';
 import { ITEMS_BYTES_MAX } from '../endpoint/list.ts';
 import { now } from '../endpoint/query.ts';

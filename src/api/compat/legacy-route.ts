@@ -12,7 +12,7 @@
  * `timestamp` added.
  */
 import { z } from 'zod';
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 import { inexactNumbers, findLossyInput } from '../validation/lossy-input.ts';
 import { problem, type ProblemCode } from '../wire/problem.ts';
 import {

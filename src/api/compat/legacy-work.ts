@@ -1,6 +1,6 @@
 /** Converts work items to the format of the legacy API. */
 import type { WorkView } from '../../projections/work-queue/queries.ts';
-import type { Status } from '../../projections/work-queue/work-table.ts';
+import type { Status } from '../../projections/work-queue/items/work-table.ts';
 import type { LegacyStatus } from './responses.ts';
 import { seconds } from './legacy-route.ts';
 

@@ -1,5 +1,5 @@
 /** Looks up fencing tokens for legacy clients, which send the holder's name instead of its token. */
-import type { QueryMoment, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { type Endpoint, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { WRITE } from '../endpoint/fields.ts';
 import { now, waitUntilFresh } from '../endpoint/query.ts';

@@ -1,7 +1,7 @@
 /** Legacy routes for GPU rankings, background loops, cluster health and metrics. */
 import { VERSION } from '../../base/version.ts';
 import { gpuPower, gpuPowers } from '../../projections/placement/gpu-power.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { listNodes } from '../../projections/nodes/node-queries.ts';
 import { type NodeRow, NODES, NODES_MAX } from '../../projections/nodes/node-table.ts';
 import { isUnhealthy, type LoopSummary, loopsOf } from '../state/background-loops.ts';

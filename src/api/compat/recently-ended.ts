@@ -6,7 +6,7 @@
  */
 import type { IndexKey } from '../../projections/tables/ordered-index.ts';
 import type { ReadonlyTable } from '../../projections/tables/table.ts';
-import type { Status, WorkRow } from '../../projections/work-queue/work-table.ts';
+import type { Status, WorkRow } from '../../projections/work-queue/items/work-table.ts';
 
 /** The maximum number of items to examine. Older items are not returned. */
 const SCANNED_MAX = 10_000;

@@ -1,6 +1,6 @@
 /** Legacy routes for troubleshooting stuck work and missing nodes. */
 import { z } from 'zod';
-import { WORK as WORK_TABLE } from '../../projections/work-queue/work-table.ts';
+import { WORK as WORK_TABLE } from '../../projections/work-queue/items/work-table.ts';
 import { workStats } from '../../projections/work-queue/queries.ts';
 import { allWebhooks } from '../../projections/webhooks/outbox.ts';
 import { ok, refusal, type Reply } from '../endpoint/endpoint.ts';

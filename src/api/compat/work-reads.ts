@@ -1,13 +1,13 @@
 /** Legacy routes that read the work queue. The legacy queue is the queue `default`. */
 import { z } from 'zod';
-import type { QueryMoment, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import {
   listWork,
   workStats,
   type WorkView,
   workView,
 } from '../../projections/work-queue/queries.ts';
-import { queueRow, waitingIn } from '../../projections/work-queue/queues.ts';
+import { queueRow, waitingIn } from '../../projections/work-queue/items/queues.ts';
 import {
   HELD,
   type Status,
@@ -15,7 +15,7 @@ import {
   WAITING,
   WORK as WORK_TABLE,
   type WorkRow,
-} from '../../projections/work-queue/work-table.ts';
+} from '../../projections/work-queue/items/work-table.ts';
 import { ok } from '../endpoint/endpoint.ts';
 import { ITEMS_BYTES_MAX } from '../endpoint/list.ts';
 import { now } from '../endpoint/query.ts';

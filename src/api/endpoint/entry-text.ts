@@ -10,8 +10,8 @@
  * Fields are dropped, largest first, until the entry fits. A GET of `path` returns the complete entry.
  */
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
-import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
+import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import { pointerTo } from '../validation/field-errors.ts';
 import { type EntryJson, entryJson, type LeftOut } from '../wire/entry.ts';

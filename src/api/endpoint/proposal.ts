@@ -4,10 +4,10 @@
  *
  * This module also encrypts webhook secrets before they are proposed, and computes idempotency fingerprints.
  */
-import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
-import type { CommandRule } from '../../projections/machine/projection.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
-import { isKeysFull } from '../../projections/machine/sessions.ts';
+import type { Fact, Outcome } from '../../projections/state-machine/outcome.ts';
+import type { CommandRule } from '../../projections/state-machine/projection.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
+import { isKeysFull } from '../../projections/state-machine/sessions.ts';
 import type { ProposalResponse } from '../../protocols/group/proposal-response.ts';
 import { nodesBehind } from '../../protocols/upgrade/upgrade.ts';
 import type { Group } from '../../protocols/group/group.ts';

@@ -11,7 +11,7 @@
  * Entries committed since then may be missing from the response.
  */
 import { z } from 'zod';
-import type { QueryMoment, Role } from '../../projections/machine/projection.ts';
+import type { QueryMoment, Role } from '../../projections/state-machine/projection.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { WaitResult } from '../state/applied-index.ts';
 import { historyHeader } from '../wire/history.ts';

@@ -10,7 +10,7 @@
  * can change at any time.
  */
 import type { Command } from '../../log/format/command.ts';
-import type { Outcome, Refusal, RefusalCode } from '../../projections/machine/outcome.ts';
+import type { Outcome, Refusal, RefusalCode } from '../../projections/state-machine/outcome.ts';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../projections/registry.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -8,7 +8,7 @@
  */
 import { z } from 'zod';
 import { liveGroup, liveGroupByName } from '../../projections/groups/group-table.ts';
-import { tokenOffset } from '../../projections/machine/histories.ts';
+import { tokenOffset } from '../../projections/state-machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { beyondMachine } from '../access/machine-rights.ts';
 import { problem, type Problem } from '../wire/problem.ts';

@@ -15,7 +15,7 @@
 import { z } from 'zod';
 import type { Command, DedupKey } from '../../log/format/command.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import type { CommandRule } from '../../projections/machine/projection.ts';
+import type { CommandRule } from '../../projections/state-machine/projection.ts';
 import { fieldsOf } from './remedies.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { ProposalResponse } from '../../protocols/group/proposal-response.ts';

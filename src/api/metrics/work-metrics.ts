@@ -7,8 +7,8 @@
  */
 import { Gauge, type Registry } from 'prom-client';
 import { listQueues, type QueueView } from '../../projections/work-queue/queries.ts';
-import { QUEUES_MAX, TOTALS } from '../../projections/work-queue/queues.ts';
-import { HELD, readyAt, WAITING, WORK } from '../../projections/work-queue/work-table.ts';
+import { QUEUES_MAX, TOTALS } from '../../projections/work-queue/items/queues.ts';
+import { HELD, readyAt, WAITING, WORK } from '../../projections/work-queue/items/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { addRisingCounter } from './rising-counter.ts';

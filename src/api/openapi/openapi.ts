@@ -3,7 +3,7 @@
  * and responses.
  */
 import type { z } from 'zod';
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 import { Problem, Written } from '../responses/parts.ts';
 import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 import { renderDocsPage, PAGE_HEADERS } from './docs-page.ts';

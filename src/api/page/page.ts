@@ -1,5 +1,5 @@
 /**
- * Serves the dashboard at `/`: one HTML page, one script and one style sheet, which the build bundles from `browser/`.
+ * Serves the dashboard at `/`: one HTML page, one script and one style sheet, which the build bundles from `src/dashboard`.
  * The dashboard reads the public API like any other client, so these files need no authentication.
  */
 import { createHash } from 'node:crypto';

@@ -1,7 +1,7 @@
 /** Schemas for the output and the progress of attempts. Neither enters the log. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { STATUSES } from '../../projections/work-queue/work-table.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { PROGRESS_ITEMS_MAX, PROGRESS_MESSAGE_MAX } from '../../base/work-progress.ts';
 import { COUNT, TIME, TOKEN } from './parts.ts';
 

@@ -1,9 +1,9 @@
 /** Response schemas for work items and queues. */
 import { z } from 'zod';
 import { BARS } from '../../projections/nodes/node-table.ts';
-import { TOTALS as TOTAL_NAMES } from '../../projections/work-queue/queues.ts';
-import { ON_DEPENDENCY_FAILURE } from '../../projections/work-queue/work-item.ts';
-import { STATUSES } from '../../projections/work-queue/work-table.ts';
+import { TOTALS as TOTAL_NAMES } from '../../projections/work-queue/items/queues.ts';
+import { ON_DEPENDENCY_FAILURE } from '../../projections/work-queue/items/work-item.ts';
+import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { WorkProgress } from './output.ts';
 import {
   COUNT,

@@ -28,9 +28,9 @@ import {
 import { positionOf } from '../../projections/locks/lock-queries.ts';
 import { LOCKS } from '../../projections/locks/lock-table.ts';
 import { checkAcquirable } from '../../projections/locks/locks.ts';
-import { type Refusal, refuse } from '../../projections/machine/outcome.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
-import { tokenOf } from '../../projections/machine/token.ts';
+import { type Refusal, refuse } from '../../projections/state-machine/outcome.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
+import { tokenOf } from '../../projections/state-machine/token.ts';
 import { NEEDS_RULES_3 } from '../../projections/work-queue/work-queue.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { actorOf } from '../access/roles.ts';

@@ -17,10 +17,10 @@ import type { Claim, ClaimRequest } from '../../projections/work-queue/claim-wor
 import { hasClaimableWork, waitingClaimer } from '../../projections/work-queue/claim-work.ts';
 import { barOf, isBarred, NODES } from '../../projections/nodes/node-table.ts';
 import { stillHeld } from '../../projections/work-queue/queries.ts';
-import { reservationsOf } from '../../projections/work-queue/reservation-table.ts';
-import type { Claimer } from '../../projections/work-queue/shape.ts';
+import { reservationsOf } from '../../projections/work-queue/scheduling/reservation-table.ts';
+import type { Claimer } from '../../projections/work-queue/items/shape.ts';
 import { NEEDS_RULES_3 } from '../../projections/work-queue/work-queue.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import { CLAIM_FILTER } from '../../projections/placement/claim-filter.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { formatMib } from '../../base/byte-budget.ts';

@@ -1,7 +1,7 @@
 /** Generic endpoints that propose any client command by name. `GET /v1/commands` lists the commands. */
 import { z } from 'zod';
 import type { Command } from '../../log/format/command.ts';
-import type { CommandRule } from '../../projections/machine/projection.ts';
+import type { CommandRule } from '../../projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Caller } from '../access/roles.ts';

@@ -11,7 +11,7 @@
 import { z } from 'zod';
 import { firstOfPage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { GroupRow } from '../../projections/groups/group-table.ts';
-import { HISTORY_ID } from '../../projections/machine/histories.ts';
+import { HISTORY_ID } from '../../projections/state-machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { TYPE_FILTER } from '../validation/type-filter.ts';
 import type { ServedNode } from '../state/served-node.ts';

@@ -9,7 +9,7 @@
 import { z } from 'zod';
 import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
 import { Compacted } from '../../log/format/log-error.ts';
-import type { Fact, Outcome } from '../../projections/machine/outcome.ts';
+import type { Fact, Outcome } from '../../projections/state-machine/outcome.ts';
 import {
   NODE_LEVELS,
   NODE_STATES,
@@ -20,7 +20,7 @@ import type {
   MembershipEvent,
   NodeFacts as MembershipFacts,
 } from '../../projections/nodes/nodes.ts';
-import type { BenchFacts } from '../../projections/work-queue/bench.ts';
+import type { BenchFacts } from '../../projections/work-queue/holders/bench.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import { INDEX, pageOf, TIME } from '../responses/parts.ts';

@@ -1,8 +1,8 @@
 /** HTTP endpoints for fleet nodes. Nodes are registered and drained through `POST /v1/commands`. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import { WORK } from '../../projections/work-queue/work-table.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';

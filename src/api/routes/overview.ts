@@ -1,6 +1,6 @@
 /** HTTP endpoints that tell what is wrong, and what each machine runs. */
 import { z } from 'zod';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { byUrgency } from '../../projections/why/alert.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../projections/why/fleet-view.ts';
 import type { AlertItem } from '../../projections/why/item-groups.ts';
 import { workView } from '../../projections/work-queue/queries.ts';
-import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
+import { WORK, type WorkRow } from '../../projections/work-queue/items/work-table.ts';
 import type { Load } from '../../protocols/fleet/report.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { pageAfter, withFields } from '../endpoint/computed-list.ts';

@@ -1,6 +1,6 @@
 /** The HTTP endpoint for job statistics. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
 import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
 import { checkTimestamp } from '../validation/times.ts';
 import { parseDuration } from '../../base/quantities.ts';

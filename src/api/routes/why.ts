@@ -5,7 +5,7 @@ import { SUBJECT_KINDS } from '../../base/subject.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import { liveGroup } from '../../projections/groups/group-table.ts';
 import { sealedLogByName } from '../../projections/groups/sealed-logs.ts';
-import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
 import { describePresentState } from '../../projections/why/present-state.ts';
 import { readStory } from '../../projections/why/read-story.ts';
 import type { DecidedEntry, StoryLog } from '../../projections/why/story-log.ts';

@@ -14,7 +14,7 @@ import {
   type Status,
   WORK,
   type WorkRow,
-} from '../../projections/work-queue/work-table.ts';
+} from '../../projections/work-queue/items/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { findEntries } from '../../protocols/group/history-search.ts';
 

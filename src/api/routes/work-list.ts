@@ -3,15 +3,15 @@ import { z } from 'zod';
 import { findNearest } from '../../base/nearest.ts';
 import { parseList } from '../../base/quantities.ts';
 import { expandStatuses, isStatusName, STATUS_NAMES } from '../../base/work-statuses.ts';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
 import { LABEL } from '../../projections/placement/claim-filter.ts';
 import {
   listDependencies,
   WorkDependency,
-} from '../../projections/work-queue/dependency-results.ts';
+} from '../../projections/work-queue/items/dependency-results.ts';
 import { findWork, listWork } from '../../projections/work-queue/queries.ts';
-import { WORK_ORDERS } from '../../projections/work-queue/work-search.ts';
-import { WORK } from '../../projections/work-queue/work-table.ts';
+import { WORK_ORDERS } from '../../projections/work-queue/items/work-search.ts';
+import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { notFound, now, query } from '../endpoint/query.ts';
 import { pageOf } from '../responses/parts.ts';

@@ -10,8 +10,8 @@
  * ```
  */
 import type { Milliseconds } from '../../base/time.ts';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { WORK } from '../../projections/work-queue/work-table.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { STOPPING } from '../endpoint/call-router.ts';
 import { COUNT, INDEX, WAIT } from '../endpoint/fields.ts';

@@ -10,9 +10,9 @@
  */
 import { z } from 'zod';
 import type { Milliseconds } from '../../base/time.ts';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { Verdicts, WorkVerdict } from '../../projections/work-queue/verdicts.ts';
-import { BATCH_MAX } from '../../projections/work-queue/work-item.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { Verdicts, WorkVerdict } from '../../projections/work-queue/items/verdicts.ts';
+import { BATCH_MAX } from '../../projections/work-queue/items/work-item.ts';
 import {
   content,
   type Endpoint,

@@ -1,7 +1,7 @@
 /** The routes over which a worker reports progress and serves output. None of them writes to the log. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/machine/identifier.ts';
-import { isGranted, WORK } from '../../projections/work-queue/work-table.ts';
+import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { isGranted, WORK } from '../../projections/work-queue/items/work-table.ts';
 import {
   type Endpoint,
   type EndpointRequest,

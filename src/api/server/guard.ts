@@ -1,6 +1,6 @@
 /** Authorizes every request before its body is read. Each route declares the required role in its configuration. */
 import type { FastifyInstance, FastifyRequest } from 'fastify';
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 import type { Problem } from '../wire/problem.ts';
 import type { Access } from '../access/access.ts';
 import type { Audience, Caller } from '../access/roles.ts';

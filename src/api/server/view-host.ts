@@ -14,8 +14,8 @@ import {
   kindOf,
 } from '../../projections/history/difference.ts';
 import { PastView } from '../../projections/history/past-view.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import { SnapshotRestorer } from '../../projections/machine/snapshot.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import { SnapshotRestorer } from '../../projections/state-machine/snapshot.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import type { UndoLimits } from '../../projections/tables/undo-ring.ts';
 import type { Endpoint, RequestContext } from '../endpoint/endpoint.ts';

@@ -6,7 +6,7 @@
  */
 import { yieldTurn } from '../../base/real-clock.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { QueryMoment, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { BlockedItems } from '../../projections/why/blocked-items.ts';
 import { findFailedItems } from '../../projections/why/failed-items.ts';
 import { countFleet, type FleetCount } from '../../projections/why/fleet-view.ts';

@@ -18,16 +18,16 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { StoredRow } from '../../projections/tables/row-store.ts';
-import type { AppliedEntry } from '../../projections/machine/machine.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import { barOf, type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
-import { QUEUES, type QueueRow } from '../../projections/work-queue/queues.ts';
-import { ClaimSearch } from '../../projections/work-queue/claim-search.ts';
-import { FirstFitTree } from '../../projections/work-queue/first-fit.ts';
-import { BY_ARRIVAL, type ItemTree } from '../../projections/work-queue/pending-items.ts';
-import { type Reservation, RESERVATIONS } from '../../projections/work-queue/reservation-table.ts';
-import type { Claimer } from '../../projections/work-queue/shape.ts';
-import { WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
+import { QUEUES, type QueueRow } from '../../projections/work-queue/items/queues.ts';
+import { ClaimSearch } from '../../projections/work-queue/scheduling/claim-search.ts';
+import { FirstFitTree } from '../../projections/work-queue/items/first-fit.ts';
+import { BY_ARRIVAL, type ItemTree } from '../../projections/work-queue/items/pending-items.ts';
+import { type Reservation, RESERVATIONS } from '../../projections/work-queue/scheduling/reservation-table.ts';
+import type { Claimer } from '../../projections/work-queue/items/shape.ts';
+import { WORK, type WorkRow } from '../../projections/work-queue/items/work-table.ts';
 import type { WaitingClaim } from '../../projections/why/machine-verdicts.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';

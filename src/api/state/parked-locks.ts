@@ -10,7 +10,7 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { LOCK_WAITERS, type LockWaiter, waiterKey } from '../../projections/locks/lock-line.ts';
-import type { AppliedEntry } from '../../projections/machine/machine.ts';
+import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { WAITER_BYTES } from './applied-index.ts';
 import { ALWAYS_IN_CONTACT, type Contact } from './group-contact.ts';

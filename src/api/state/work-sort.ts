@@ -16,9 +16,9 @@ import type { IndexKey } from '../../projections/tables/ordered-index.ts';
 import { type Page, pageOfRows, type PageRequest } from '../../projections/tables/page.ts';
 import type { ReadonlyTable } from '../../projections/tables/table.ts';
 import type { AlertItem } from '../../projections/why/item-groups.ts';
-import { arrivalOf } from '../../projections/work-queue/pending-items.ts';
-import { selectionOf, type WorkSearch } from '../../projections/work-queue/work-search.ts';
-import type { WorkRow } from '../../projections/work-queue/work-table.ts';
+import { arrivalOf } from '../../projections/work-queue/items/pending-items.ts';
+import { selectionOf, type WorkSearch } from '../../projections/work-queue/items/work-search.ts';
+import type { WorkRow } from '../../projections/work-queue/items/work-table.ts';
 
 const SLICE_ROWS = 500;
 

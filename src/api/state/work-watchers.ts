@@ -1,7 +1,7 @@
 /** Tells parked reads about changes of the items that they wait for. It costs nothing while no read is parked. */
-import type { AppliedEntry } from '../../projections/machine/machine.ts';
-import { isAwaited } from '../../projections/work-queue/dependency-failures.ts';
-import { isEnded, WORK, type WorkRow } from '../../projections/work-queue/work-table.ts';
+import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
+import { isAwaited } from '../../projections/work-queue/items/dependency-failures.ts';
+import { isEnded, WORK, type WorkRow } from '../../projections/work-queue/items/work-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 
 export interface WorkWatcher {

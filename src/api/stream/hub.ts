@@ -10,8 +10,8 @@
  * There are no per-subscriber queues, so a slow subscriber costs only a cursor. Nothing is cached or encoded while
  * there are no subscribers. An entry wakes only the subscribers that want its type (`audience.ts`).
  */
-import { BEGIN_HISTORY } from '../../projections/machine/histories.ts';
-import type { AppliedEntry } from '../../projections/machine/machine.ts';
+import { BEGIN_HISTORY } from '../../projections/state-machine/histories.ts';
+import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { entryText } from '../endpoint/entry-text.ts';

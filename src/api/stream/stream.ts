@@ -14,7 +14,7 @@ import websocket from '@fastify/websocket';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { WebSocket } from 'ws';
 import { z } from 'zod';
-import { HISTORY_ID } from '../../projections/machine/histories.ts';
+import { HISTORY_ID } from '../../projections/state-machine/histories.ts';
 import { formatMib } from '../../base/byte-budget.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { rowBytes } from '../../protocols/group/node-memory.ts';

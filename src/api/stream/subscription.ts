@@ -19,7 +19,7 @@
 import { Compacted } from '../../log/format/log-error.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import type { NodeMemory } from '../../protocols/group/node-memory.ts';

@@ -10,8 +10,8 @@
  * command's target, if it has exactly one.
  */
 import type { Entry } from '../../log/format/command.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
-import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
+import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
 import { sessionKey } from '../../base/session-key.ts';
 
 /** The JSON fields that represent an outcome. */

@@ -1,5 +1,5 @@
 /** Reports to clients which history a response belongs to, and detects cursors from a different history. */
-import type { HistoryDivergence } from '../../projections/machine/histories.ts';
+import type { HistoryDivergence } from '../../projections/state-machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Cursor } from '../../protocols/group/lineage.ts';
 

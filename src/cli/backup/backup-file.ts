@@ -22,7 +22,7 @@ import type { AuditRecord } from '../../log/format/audit-record.ts';
 import type { AuditSource, AuditSnapshot } from '../../projections/history/audit-source.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
-import { decodeRecords } from '../log/recorded-bytes.ts';
+import { decodeRecords } from '../log/sources/recorded-bytes.ts';
 import { tryParseJson } from '../terminal/text.ts';
 
 export const MAGIC = Buffer.from('quorate backup 2\n');

@@ -1,7 +1,7 @@
 /** Writes a backup file in the format described in `backup-file.ts`. */
 import type { FileHandle } from 'node:fs/promises';
 import type { AuditEntry } from '../../log/format/audit-record.ts';
-import { encodeRecord } from '../log/recorded-bytes.ts';
+import { encodeRecord } from '../log/sources/recorded-bytes.ts';
 import { type GroupHeader, type Header, LENGTH_BYTES, MAGIC } from './backup-file.ts';
 
 const NOTHING = Buffer.alloc(0);

@@ -73,7 +73,7 @@ function lossesOf(node: StoppedNode, lastAt: number): readonly string[] {
   ];
 }
 
-/** The fencing tokens of a new history are derived from the time (`projections/machine/token.ts`). */
+/** The fencing tokens of a new history are derived from the time (`projections/state-machine/token.ts`). */
 function clockWarning(lastAt: number): readonly string[] {
   if (realClock.now() >= lastAt) return [];
   return [

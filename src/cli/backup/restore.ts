@@ -24,10 +24,10 @@ import {
   baseHistory,
   historyFrames,
   deriveGroupHistory,
-} from '../../projections/machine/histories.ts';
-import { RULES_VERSION } from '../../projections/machine/rules.ts';
+} from '../../projections/state-machine/histories.ts';
+import { RULES_VERSION } from '../../projections/state-machine/rules.ts';
 import { sealedLog } from '../../projections/groups/sealed-logs.ts';
-import { readManifest } from '../../projections/machine/snapshot.ts';
+import { readManifest } from '../../projections/state-machine/snapshot.ts';
 import { CLOSED } from '../../protocols/hosting/sealed-log.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';

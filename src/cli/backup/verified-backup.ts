@@ -2,8 +2,8 @@
 import { type GroupRow, GROUPS } from '../../projections/groups/group-table.ts';
 import type { AuditSource } from '../../projections/history/audit-source.ts';
 import { replay, type ReplayResult, type ReplayStop } from '../../projections/history/replay.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Screen } from '../terminal/screen.ts';

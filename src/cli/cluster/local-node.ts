@@ -12,7 +12,7 @@ import { once } from 'node:events';
 import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { connect, QuorateError } from '../../client/client.ts';
-import { WITHOUT_PROXY } from '../../client/environment.ts';
+import { WITHOUT_PROXY } from '../../client/connection/environment.ts';
 import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 
 /** Number of recent output lines to keep. */

@@ -1,7 +1,7 @@
 /** Finds the processes of a command that runs under a lock. */
 import { realClock } from '../../base/real-clock.ts';
-import { killProcess, ProcessFamily } from '../worker/process-family.ts';
-import type { ListProcesses } from '../worker/process-table.ts';
+import { killProcess, ProcessFamily } from '../../worker/processes/process-family.ts';
+import type { ListProcesses } from '../../worker/processes/process-table.ts';
 
 /**
  * The command shares the session of its caller, so the session does not identify its processes. They are found by their

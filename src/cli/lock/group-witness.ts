@@ -8,7 +8,7 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pause } from '../../client/deadlines.ts';
+import { pause } from '../../client/connection/deadlines.ts';
 
 /** A service manager signals the processes of a service one after another, within this time. */
 const SPREAD_MS: Milliseconds = 50;

@@ -3,7 +3,7 @@
  * with the arguments MARK GRACE_MS [WRAPPER_START].
  */
 import { realClock } from '../../base/real-clock.ts';
-import { openProcessTable } from '../worker/process-table.ts';
+import { openProcessTable } from '../../worker/processes/process-table.ts';
 import { findCommandFamily } from './command-family.ts';
 import { type GuardEvent, type GuardOrder, systemTime } from './guard.ts';
 

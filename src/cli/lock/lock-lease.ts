@@ -11,10 +11,10 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Client, HeldLock } from '../../client/client.ts';
-import { pauseUnlessAborted } from '../../client/deadlines.ts';
-import { QuorateError } from '../../client/errors.ts';
+import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
+import { QuorateError } from '../../client/connection/errors.ts';
 
-/** Log time can run a tenth faster than a real clock (`SLEW` in `projections/machine/real-time.ts`). */
+/** Log time can run a tenth faster than a real clock (`SLEW` in `projections/state-machine/real-time.ts`). */
 const TRUSTED_SHARE = 0.9;
 /** The longest interval between two scans of a process family, by which SIGKILL may be late. */
 const KILL_MS: Milliseconds = 250;

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { formatDuration } from '../../base/format.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { HeldLock, QuorateError } from '../../client/client.ts';
-import { isLockBusy } from '../../client/lock-calls.ts';
+import { isLockBusy } from '../../client/calls/lock-calls.ts';
 import type { Service } from '../terminal/connection.ts';
 import { isLockLost, type LeaseTiming, renewalInterval } from './lock-lease.ts';
 

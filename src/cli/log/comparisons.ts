@@ -2,8 +2,8 @@
 import type { AuditSnapshot } from '../../projections/history/audit-source.ts';
 import type { ReplayResult } from '../../projections/history/replay.ts';
 import { diffRoots, verifySnapshotRoots } from '../../projections/history/verify.ts';
-import type { SnapshotRoots } from '../../projections/machine/snapshot.ts';
-import type { LogSource } from './source.ts';
+import type { SnapshotRoots } from '../../projections/state-machine/snapshot.ts';
+import type { LogSource } from './sources/source.ts';
 
 export interface Comparison {
   readonly with: string;

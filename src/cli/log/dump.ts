@@ -6,14 +6,14 @@ import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import type { Format } from '../terminal/report.ts';
 import { formatJson } from '../terminal/text.ts';
-import { withRecords, type LogOptions } from './open-log.ts';
+import { withRecords, type LogOptions } from './sources/open-log.ts';
 import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
 import { formatRow } from './entry-table.ts';
 import { formatDamage } from './findings.ts';
 import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
 import { SearchProgress } from './search-progress.ts';
 import { narrowByTime, type Selection, selectEntries, timeFrom } from './selection.ts';
-import type { LogSource, Records } from './source.ts';
+import type { LogSource, Records } from './sources/source.ts';
 
 export interface DumpOptions extends LogOptions, Selection, SearchFlags {
   /** If true, prints the stored frames in hexadecimal instead of decoding them. */

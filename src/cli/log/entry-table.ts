@@ -1,6 +1,6 @@
 /** Formats entries as table rows. Columns have fixed widths, because rows are printed as they are read. */
 import type { Subject } from '../../base/subject.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
 import { subjectsOf, targetsOf } from '../../projections/subjects.ts';
 import type { Screen } from '../terminal/screen.ts';
 import { escapeControls, printedWidth, truncateToWidth } from '../terminal/text.ts';

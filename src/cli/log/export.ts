@@ -8,7 +8,7 @@ import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { formatCount, formatSize } from '../terminal/layout.ts';
 import { type Progress, createProgress } from '../terminal/progress.ts';
-import { withLog, type LogOptions } from './open-log.ts';
+import { withLog, type LogOptions } from './sources/open-log.ts';
 import { formatEntryLine } from './entry-line.ts';
 import {
   ExportFile,
@@ -18,9 +18,9 @@ import {
   readManifest,
 } from './export-file.ts';
 import { formatDamage } from './findings.ts';
-import { encodeRecord } from './recorded-bytes.ts';
+import { encodeRecord } from './sources/recorded-bytes.ts';
 import { selectEntries } from './selection.ts';
-import type { LogSource } from './source.ts';
+import type { LogSource } from './sources/source.ts';
 
 export interface ExportOptions extends LogOptions {
   readonly from: number;

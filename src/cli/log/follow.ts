@@ -4,7 +4,7 @@
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import type { LogEntry, QuorateError } from '../../client/client.ts';
-import type { LogRange } from '../../client/types.ts';
+import type { LogRange } from '../../client/calls/types.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';

@@ -7,8 +7,8 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns } from '../terminal/layout.ts';
 import { isNodeRunning } from '../terminal/node-liveness.ts';
 import type { Report } from '../terminal/report.ts';
-import { assertLog } from './offline.ts';
-import { removeOnExit } from './remove-on-exit.ts';
+import { assertLog } from './sources/offline.ts';
+import { removeOnExit } from './sources/remove-on-exit.ts';
 import { ownCommand, shellQuote } from '../terminal/this-command.ts';
 
 export interface RepairCommandOptions {

@@ -11,11 +11,11 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatNumber, formatSeconds } from '../terminal/layout.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog, type LogOptions } from './open-log.ts';
+import { storeFindings, withLog, type LogOptions } from './sources/open-log.ts';
 import { formatJson } from '../terminal/text.ts';
 import { type Comparison, compareReplay } from './comparisons.ts';
 import { REPAIR_ADVICE } from './findings.ts';
-import type { LogSource } from './source.ts';
+import type { LogSource } from './sources/source.ts';
 
 export interface ReplayCommandOptions extends LogOptions {
   /** The last index to fold. It is capped at the end of the log. */

@@ -7,7 +7,7 @@ import type { Progress } from '../../projections/history/audit-source.ts';
 import { createEntryMatcher } from '../../projections/history/entry-matcher.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { SearchFlags } from './search-options.ts';
-import type { Records } from './source.ts';
+import type { Records } from './sources/source.ts';
 
 export interface Selection extends Pick<SearchFlags, 'subject' | 'actor'> {
   readonly from: number;

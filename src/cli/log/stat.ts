@@ -7,8 +7,8 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatNumber, formatTime, formatSize } from '../terminal/layout.ts';
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog, type LogOptions } from './open-log.ts';
-import type { LogSource } from './source.ts';
+import { storeFindings, withLog, type LogOptions } from './sources/open-log.ts';
+import type { LogSource } from './sources/source.ts';
 
 export function logStat(invocation: Invocation, options: LogOptions): Promise<Report> {
   return withLog(invocation, options, async (source) => {

@@ -6,10 +6,10 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatColumns, formatCount } from '../terminal/layout.ts';
 import { MultiPassProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
-import { storeFindings, withLog } from './open-log.ts';
+import { storeFindings, withLog } from './sources/open-log.ts';
 import { REPAIR_ADVICE, formatFindings } from './findings.ts';
-import type { LogSource } from './source.ts';
-import { type CheckpointResult, prepareAudit, type VerifyOptions } from './verify-checkpoint.ts';
+import type { LogSource } from './sources/source.ts';
+import { type CheckpointResult, prepareAudit, type VerifyOptions } from './proofs/verify-checkpoint.ts';
 
 export async function logVerify(invocation: Invocation, options: VerifyOptions): Promise<Report> {
   if ((options.checkpoint ?? options.keys) === undefined)

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { z } from 'zod';
 import { realClock } from '../../base/real-clock.ts';
 import { connect, type ListedNode } from '../../client/client.ts';
-import { realEnvironment } from '../../client/environment.ts';
+import { realEnvironment } from '../../client/connection/environment.ts';
 import { parseNodeUrl } from '../../config/locations.ts';
 import { parseHost } from '../../config/values.ts';
 import { formatEndpoint, parseAddress } from '../../protocols/transport/address.ts';

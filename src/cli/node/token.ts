@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { z } from 'zod';
 import { ROLES } from '../../api/access/roles.ts';
 import { ACTOR, digestOf, NODE_NAME } from '../../api/access/tokens.ts';
-import type { Role } from '../../projections/machine/projection.ts';
+import type { Role } from '../../projections/state-machine/projection.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import {
   type ExitCallback,

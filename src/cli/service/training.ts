@@ -3,7 +3,7 @@
  * triggered.
  */
 import { type Command, InvalidArgumentError } from 'commander';
-import type { Training, TrainingReport } from '../../client/training-calls.ts';
+import type { Training, TrainingReport } from '../../client/calls/training-calls.ts';
 import { type JsonObject, parseJsonObject, parseWholeNumber } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { type ExitCallback, formatExamples } from '../terminal/declare.ts';

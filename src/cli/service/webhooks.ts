@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import type { Webhook, WebhookSetup } from '../../client/webhook-calls.ts';
+import type { Webhook, WebhookSetup } from '../../client/calls/webhook-calls.ts';
 import { findUndecodableLine, textOf } from '../../config/text-file.ts';
 import { parsePath } from '../../config/locations.ts';
 import { EVENT_TYPES, FORMATS } from '../../projections/webhooks/events.ts';

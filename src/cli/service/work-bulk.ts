@@ -10,7 +10,7 @@ import type {
   BulkRefusal,
   BulkSelection,
   MatchedItem,
-} from '../../client/work-bulk.ts';
+} from '../../client/calls/work-bulk.ts';
 import type { Service } from '../terminal/connection.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { Report } from '../terminal/report.ts';

@@ -9,7 +9,7 @@ import {
   STATUS_NAMES,
   type StatusName,
 } from '../../base/work-statuses.ts';
-import type { WorkSelection } from '../../client/work-bulk.ts';
+import type { WorkSelection } from '../../client/calls/work-bulk.ts';
 import { parseNames } from '../terminal/arguments.ts';
 
 export interface FilterFlags {

@@ -6,7 +6,7 @@ import {
   type WriteOptions,
   type Written,
 } from '../../client/client.ts';
-import type { WorkListing } from '../../client/work-calls.ts';
+import type { WorkListing } from '../../client/calls/work-calls.ts';
 import type { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';

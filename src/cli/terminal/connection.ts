@@ -7,7 +7,7 @@
  */
 import type { Command } from 'commander';
 import { type Client, connect, QuorateError, type ReadOptions } from '../../client/client.ts';
-import { isNeverSent } from '../../client/failures.ts';
+import { isNeverSent } from '../../client/connection/failures.ts';
 import { assert } from '../../base/assert.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';

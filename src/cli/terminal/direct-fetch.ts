@@ -10,7 +10,7 @@ import { gunzip } from 'node:zlib';
 import { isSecure, readProxyChoice } from '../../base/env-proxy.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { VERSION } from '../../base/version.ts';
-import { realEnvironment } from '../../client/environment.ts';
+import { realEnvironment } from '../../client/connection/environment.ts';
 
 /** The connect timeout of `fetch`. Its error code tells the client that the request was not sent. */
 const CONNECT_MS: Milliseconds = 10_000;

@@ -1,7 +1,7 @@
 /** Parses node addresses and tokens, and creates the errors for unreachable nodes and invalid responses. */
 import type { z } from 'zod';
 import { ProxyError } from '../../base/env-proxy.ts';
-import { isUntrusted, reasonOf, toQuorateError } from '../../client/failures.ts';
+import { isUntrusted, reasonOf, toQuorateError } from '../../client/connection/failures.ts';
 import { unquote } from '../../config/env-value.ts';
 import { parseNodeUrl } from '../../config/locations.ts';
 import { CommandError, EXIT } from './exit.ts';

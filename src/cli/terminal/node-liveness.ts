@@ -1,7 +1,7 @@
 /** Checks whether the node recorded in a data directory is still running. */
 import { connect } from '../../client/client.ts';
-import { WITHOUT_PROXY } from '../../client/environment.ts';
-import { isUntrusted, reasonOf } from '../../client/failures.ts';
+import { WITHOUT_PROXY } from '../../client/connection/environment.ts';
+import { isUntrusted, reasonOf } from '../../client/connection/failures.ts';
 import type { RunningNode } from '../../log/store/node-file.ts';
 
 /** The timeout of the liveness request. It allows for a busy machine. */

@@ -1,6 +1,6 @@
 /** Shows how far a node has come with a state of the past: on a terminal in one line, elsewhere as occasional lines. */
 import { performance } from 'node:perf_hooks';
-import type { PastProgress } from '../../client/past.ts';
+import type { PastProgress } from '../../client/connection/past.ts';
 import { formatCount, formatNumber, formatSize } from './layout.ts';
 import type { Screen } from './screen.ts';
 

@@ -1,6 +1,6 @@
 /** Points every read of a command at one earlier state, and tells the user which state that is. */
 import { realClock } from '../../base/real-clock.ts';
-import { awaitPast, pastQuery } from '../../client/past.ts';
+import { awaitPast, pastQuery } from '../../client/connection/past.ts';
 import type { Service } from './connection.ts';
 import type { OutputFlags } from './declare.ts';
 import { formatRelativeTime, formatTime } from './layout.ts';

@@ -5,9 +5,9 @@ import type { WorkFilter } from '../../client/client.ts';
 import { HostMonitor, type HostMonitorOptions } from '../../node/services/host-load.ts';
 import { parseCpus, parseGpusOrAuto, parseMemory } from '../terminal/arguments.ts';
 import type { MachineOptions } from './agent.ts';
-import { type GpuFlag, GpuOffer } from './gpu-offer.ts';
-import { GpuRecords, recordDirectory } from './gpu-records.ts';
-import { GpuReservation } from './gpu-reservation.ts';
+import { type GpuFlag, GpuOffer } from '../../worker/gpus/gpu-offer.ts';
+import { GpuRecords, recordDirectory } from '../../worker/gpus/gpu-records.ts';
+import { GpuReservation } from '../../worker/gpus/gpu-reservation.ts';
 
 export interface ResourceFlags extends Pick<MachineOptions, 'cpus' | 'memory'> {
   readonly gpu?: GpuFlag;

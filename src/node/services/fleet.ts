@@ -1,7 +1,7 @@
 /** The fleet service of a node. It receives the heartbeats of other machines and sends this node's own. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ServedNode } from '../../api/state/served-node.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { Fleet } from '../../protocols/fleet/fleet.ts';

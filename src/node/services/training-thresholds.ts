@@ -1,6 +1,6 @@
 /** Writes the leader's training settings to the log, so that every node and every replay uses the same thresholds. */
 import { isDeepStrictEqual } from 'node:util';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import { type Thresholds, thresholdsIn } from '../../projections/training/training-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { Loop } from '../../base/loop.ts';

@@ -7,7 +7,7 @@ import {
   type Selection,
 } from '../tables/page.ts';
 import type { IndexPart } from '../tables/ordered-index.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import {
   type AssignmentRow,
   ASSIGNMENTS,

@@ -5,7 +5,7 @@
  * few at a time, so that no single entry has to clear a backlog.
  */
 import { assert } from '../../base/assert.ts';
-import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { PLACEMENTS } from './placement.ts';
 

@@ -14,15 +14,15 @@
  * start nor end the job.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
   projection,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import {
   ACTIVE_MAX,
   activeCount,

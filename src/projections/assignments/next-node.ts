@@ -3,7 +3,7 @@
  * fallback is the node with the most GPU power per active job.
  */
 import { gpuPower } from '../placement/gpu-power.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { isLogOnly, type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
 import { ASSIGNMENTS } from './assignment-table.ts';
 import { firstFit, PLACEMENTS } from './placement.ts';

@@ -6,8 +6,8 @@
  * placement can be explained later.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { NODES, type UnavailableReason, unavailableReasonOf } from '../nodes/node-table.ts';

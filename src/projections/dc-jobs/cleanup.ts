@@ -12,7 +12,7 @@ import {
   NOTHING_DUE,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { DC_JOBS, type DcJobKey } from './dc-job-table.ts';
 
 /** How long an ended job can still be queried. */

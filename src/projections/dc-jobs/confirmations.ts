@@ -1,7 +1,7 @@
 /** Holds back a job that asks for confirmations until it has them. Rules version 2 lets a manager run it anyway. */
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
-import { type Refusal, type RefusalReason, refuseFor } from '../machine/outcome.ts';
-import type { RuleContext } from '../machine/projection.ts';
+import { type Refusal, type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
+import type { RuleContext } from '../state-machine/projection.ts';
 import { DC_JOBS, dcJobKey, type DcJobKey, type DcJobRow } from './dc-job-table.ts';
 
 export const UNCONFIRMED = {

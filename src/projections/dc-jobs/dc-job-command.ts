@@ -8,8 +8,8 @@ import { type ClaimKey, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
 import { checkToken } from '../jobs/claims.ts';
 import { checkLegal, isEnd, type JobStatus, type State } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import type { Refusal } from '../state-machine/outcome.ts';
 import {
   command,
   type CommandRule,
@@ -17,7 +17,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
   type WhenFull,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import {
   LEGAL_DC_JOB_COMMANDS,
   type DcJobCommand,

@@ -2,7 +2,7 @@
 import { heldClaim } from '../jobs/claim-table.ts';
 import { type JobLeader, leaderIn } from '../jobs/job-queries.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { Moment, ReadonlyTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
 import { dcJobChanged, dcJobLeader } from './dc-job-command.ts';
 import {
   DC_JOBS,

@@ -1,10 +1,10 @@
 /** Tables for jobs inside a datacenter, their workflows, and the sub-workflows that run on workers. */
 import { assert } from '../../base/assert.ts';
-import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
-import type { Json } from '../work-queue/work-item.ts';
+import type { Json } from '../work-queue/items/work-item.ts';
 import type { WorkflowStatus } from './dc-job-states.ts';
 
 /**

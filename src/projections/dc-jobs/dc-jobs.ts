@@ -13,15 +13,15 @@ import { claimKey, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { claim, release } from '../jobs/claims.ts';
 import { ADDRESS, BOUNDED_JSON, isBounded } from '../jobs/job-command.ts';
 import { isForward, JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   type Decision,
   type FoldsOf,
   projection,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { cleanupOldJobs, type DcJobForgotten, due } from './cleanup.ts';
 import { checkConfirmed, meansRunning, UNCONFIRMED } from './confirmations.ts';
 import { DC_JOB, dcJobCommand, dcJobLeader, DC_JOB_KEY } from './dc-job-command.ts';

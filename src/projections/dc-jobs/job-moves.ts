@@ -1,6 +1,6 @@
 /** Changes the status of a job inside a datacenter, together with its workflows. */
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
-import type { ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import type { ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { isUnfinished } from './dc-job-states.ts';
 import { dcJobIn, type DcJobKey, type WorkflowRow, WORKFLOWS } from './dc-job-table.ts';
 import { moveWorkflow } from './workflows.ts';

@@ -12,8 +12,8 @@
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
 import { DC_RESULTS, resultKey } from '../jobs/result-table.ts';
-import { type Refusal, type RefusalReason, refuseFor } from '../machine/outcome.ts';
-import type { ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { type Refusal, type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
+import type { ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { lacksConfirmations } from './confirmations.ts';
 import { isUnfinished } from './dc-job-states.ts';
 import { DC_JOBS, type DcJobKey, type DcJobRow } from './dc-job-table.ts';

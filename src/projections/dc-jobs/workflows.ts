@@ -7,10 +7,10 @@
 import { z } from 'zod';
 import { BOUNDED_JSON } from '../jobs/job-command.ts';
 import { assert } from '../../base/assert.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
-import { TEXT } from '../work-queue/work-item.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { Decision, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import { TEXT } from '../work-queue/items/work-item.ts';
 import { checkConfirmed } from './confirmations.ts';
 import { dcJobCommand, WORKFLOW, workflowCommand } from './dc-job-command.ts';
 import {

@@ -7,13 +7,13 @@ import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
 import { stopParts } from '../dc-jobs/parts.ts';
 import { JOB_STATUSES } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
 import {
   command,
   projection,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { FLEET_CHANGES, type FleetChange } from '../nodes/fleet-changes.ts';
 import { defineTable } from '../tables/define-table.ts';
 import type { LogSealed } from './seal.ts';

@@ -12,13 +12,13 @@ import { z } from 'zod';
 import { isStopped } from '../dc-jobs/parts.ts';
 import { JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
 import { type JobRow, JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
 import {
   command,
   type FoldsOf,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { GROUP_ID, type GroupRow, jobGroup, liveGroup, updateGroup } from './group-table.ts';
 
 /** Maximum number of jobs in one entry. */

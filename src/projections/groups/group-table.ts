@@ -7,8 +7,8 @@
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
 /** Maximum number of live groups. Creating another group is refused with `group-limit`. */

@@ -19,15 +19,15 @@ import { z } from 'zod';
 import { isStopped } from '../dc-jobs/parts.ts';
 import { NEEDS_VERSION_3 } from '../jobs/job-command.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
   projection,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { GATE_JOB_FOLDS, type GateJobNoted, noteGateJobs } from './gate-jobs.ts';
 import {
   updateGroup,

@@ -7,8 +7,8 @@
  */
 import { z } from 'zod';
 import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { command, type ReadonlyTables, type RuleContext } from '../machine/projection.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { command, type ReadonlyTables, type RuleContext } from '../state-machine/projection.ts';
 import { claimKey, type ClaimRow, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { emitRelease } from '../jobs/claims.ts';
 import { JOBS } from '../jobs/job-table.ts';

@@ -7,8 +7,8 @@
  * ```
  */
 import { z } from 'zod';
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import { command, projection, type ReadonlyTables } from '../machine/projection.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { command, projection, type ReadonlyTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
 export interface SealRow {

@@ -9,7 +9,7 @@
  */
 import { z } from 'zod';
 import type { GroupId } from '../../log/format/group.ts';
-import { refuse } from '../machine/outcome.ts';
+import { refuse } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -20,7 +20,7 @@ import {
   type Moment,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, parseGroupName } from './group-table.ts';
 import { GROUP_SUMMARIES } from './summaries.ts';

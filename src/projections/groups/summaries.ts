@@ -12,7 +12,7 @@ import {
   type FoldsOf,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import type { ReadonlyTable, TableDefinition } from '../tables/table.ts';
 import { GROUP_ID, INCARNATION, liveGroup } from './group-table.ts';
 

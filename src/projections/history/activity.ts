@@ -14,15 +14,15 @@ import type { Milliseconds } from '../../base/time.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import { indexOf, termOf, timestampOf } from '../../log/format/frame.ts';
 import { unpack } from '../../log/format/message-pack.ts';
-import type { Outcome } from '../machine/outcome.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { Outcome } from '../state-machine/outcome.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';
-import type { BenchFacts } from '../work-queue/bench.ts';
+import type { BenchFacts } from '../work-queue/holders/bench.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
-import { type AddedData, itemAt } from '../work-queue/new-row.ts';
-import { ENDED_MAX } from '../work-queue/retention.ts';
-import { gpuMilliOf } from '../work-queue/shape.ts';
-import { isEnd, isGranted, STATUSES, WORK, type WorkRow } from '../work-queue/work-table.ts';
+import { type AddedData, itemAt } from '../work-queue/items/new-row.ts';
+import { ENDED_MAX } from '../work-queue/items/retention.ts';
+import { gpuMilliOf } from '../work-queue/items/shape.ts';
+import { isEnd, isGranted, STATUSES, WORK, type WorkRow } from '../work-queue/items/work-table.ts';
 import { type Measure, StepCounts } from './step-counts.ts';
 
 /** The ended attempts that are kept one by one. Older ones remain in the counts of their machines. */

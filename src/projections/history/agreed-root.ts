@@ -1,6 +1,6 @@
 /** The state roots recorded in the log by a `state_root` entry. */
 import type { Entry } from '../../log/format/command.ts';
-import type { SnapshotRoots } from '../machine/snapshot.ts';
+import type { SnapshotRoots } from '../state-machine/snapshot.ts';
 
 export interface AgreedRoot extends SnapshotRoots {
   /** Index of the `state_root` entry. */

@@ -4,7 +4,7 @@
  */
 import type { GroupId } from '../../log/format/group.ts';
 import type { AuditRecord } from '../../log/format/audit-record.ts';
-import type { Projection } from '../machine/projection.ts';
+import type { Projection } from '../state-machine/projection.ts';
 
 export interface AuditSource {
   readonly group: GroupId;

@@ -2,7 +2,7 @@
  * Compares two states of a group, row by row. Rows are immutable, so a state is captured as references to its rows, and
  * the two states may come from different snapshots.
  */
-import type { Machine } from '../machine/machine.ts';
+import type { Machine } from '../state-machine/state-machine.ts';
 import { unpackRow } from '../tables/row-store.ts';
 import type { TableDefinition } from '../tables/table.ts';
 

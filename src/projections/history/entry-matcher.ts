@@ -1,8 +1,8 @@
 /** Tests stored entries for subjects and an actor. Most entries are rejected by their bytes, without decoding. */
 import { type Subject, splitSubject } from '../../base/subject.ts';
 import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
-import type { Outcome } from '../machine/outcome.ts';
-import { decodeOutcome } from '../machine/stored-outcome.ts';
+import type { Outcome } from '../state-machine/outcome.ts';
+import { decodeOutcome } from '../state-machine/stored-outcome.ts';
 import { subjectsOf } from '../subjects.ts';
 
 export interface EntryCriteria {

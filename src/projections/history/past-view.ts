@@ -12,8 +12,8 @@ import { assert } from '../../base/assert.ts';
 import { Deque } from '../../base/deque.ts';
 import type { Entry } from '../../log/format/command.ts';
 import { GENESIS_DIGEST, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
-import { Machine, type Position } from '../machine/machine.ts';
-import type { Projection } from '../machine/projection.ts';
+import { Machine, type Position } from '../state-machine/state-machine.ts';
+import type { Projection } from '../state-machine/projection.ts';
 import { type ReplacedRow, undoBytesOf, type UndoLimits } from '../tables/undo-ring.ts';
 import { AUDIT_OPTIONS } from './replay.ts';
 

@@ -3,8 +3,8 @@ import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import { leafOf } from '../../log/proofs/entry-proof.ts';
 import type { Tree } from '../../log/proofs/tree.ts';
-import { Machine } from '../machine/machine.ts';
-import { restoreSnapshot } from '../machine/snapshot.ts';
+import { Machine } from '../state-machine/state-machine.ts';
+import { restoreSnapshot } from '../state-machine/snapshot.ts';
 import type { AuditSource, Progress } from './audit-source.ts';
 import { AUDIT_OPTIONS } from './replay.ts';
 

@@ -12,16 +12,16 @@
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
-import { type AppliedEntry, Machine, type MachineOptions } from '../machine/machine.ts';
-import { decodeOutcome } from '../machine/stored-outcome.ts';
-import type { Outcome } from '../machine/outcome.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import { type AppliedEntry, Machine, type MachineOptions } from '../state-machine/state-machine.ts';
+import { decodeOutcome } from '../state-machine/stored-outcome.ts';
+import type { Outcome } from '../state-machine/outcome.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotRoots,
-} from '../machine/snapshot.ts';
+} from '../state-machine/snapshot.ts';
 import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
 import type { AuditSource, Progress, AuditSnapshot } from './audit-source.ts';
 

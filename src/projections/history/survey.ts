@@ -5,7 +5,7 @@
  */
 import { decodeEntry, type Entry, packr } from '../../log/format/command.ts';
 import type { AuditDamage, AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
-import type { Outcome } from '../machine/outcome.ts';
+import type { Outcome } from '../state-machine/outcome.ts';
 import { type AgreedRoot, agreedRoot } from './agreed-root.ts';
 import { type AuditSource, Findings, type Progress } from './audit-source.ts';
 import { type LogCounts, Tally } from './tally.ts';

@@ -10,8 +10,8 @@
  * If the log is broken, the replay resumes from the next snapshot after the break, so that all problems are found and
  * not only the first.
  */
-import { Machine } from '../machine/machine.ts';
-import { restoreSnapshot, type SnapshotRoots } from '../machine/snapshot.ts';
+import { Machine } from '../state-machine/state-machine.ts';
+import { restoreSnapshot, type SnapshotRoots } from '../state-machine/snapshot.ts';
 import type { AgreedRoot } from './agreed-root.ts';
 import type { AuditSource, Finding, Findings, Progress, AuditSnapshot } from './audit-source.ts';
 import { AUDIT_OPTIONS, replay, type ReplayResult, stateRoots, type ReplayStop } from './replay.ts';

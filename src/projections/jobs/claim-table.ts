@@ -1,6 +1,6 @@
 /** The table of claims on jobs: leaders, datacenter managers and datacenter leases. */
-import { isGrantExpired } from '../machine/grants.ts';
-import type { Moment, ReadonlyTables } from '../machine/projection.ts';
+import { isGrantExpired } from '../state-machine/grants.ts';
+import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';

@@ -9,8 +9,8 @@
  *    └──────── release ─────┘
  * ```
  */
-import { refuse, refuseFor, type Refusal, type RefusalReason } from '../machine/outcome.ts';
-import type { Moment, RuleContext, WritableTables } from '../machine/projection.ts';
+import { refuse, refuseFor, type Refusal, type RefusalReason } from '../state-machine/outcome.ts';
+import type { Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
 import {
   claimKey,
   type ClaimKey,

@@ -1,7 +1,7 @@
 /** The duties that record the ends of gate sessions and of datacenter leases, since rules version 3. */
 import { z } from 'zod';
-import { type Grant, grantExpiresAt, isGrantExpired } from '../machine/grants.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
+import { type Grant, grantExpiresAt, isGrantExpired } from '../state-machine/grants.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
 import {
   command,
   type Due,
@@ -10,7 +10,7 @@ import {
   type Moment,
   NOTHING_DUE,
   type ReadonlyTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { type ClaimRow, JOB_CLAIMS } from './claim-table.ts';
 import { expireLease } from './claims.ts';
 import { expireSession } from './gate-sessions.ts';

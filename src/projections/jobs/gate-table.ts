@@ -1,6 +1,6 @@
 /** The table of gates that coordinate jobs. Each gate has one lease, which it renews. */
-import { type Grant, isGrantExpired } from '../machine/grants.ts';
-import type { Moment } from '../machine/projection.ts';
+import { type Grant, isGrantExpired } from '../state-machine/grants.ts';
+import type { Moment } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 

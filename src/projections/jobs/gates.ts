@@ -10,15 +10,15 @@
  * renew the old datacenter leases. `gate-sessions.ts` describes what the end of a session releases.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
   type Moment,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import {
   endSession,
   expireSession,

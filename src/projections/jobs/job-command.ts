@@ -1,8 +1,8 @@
 /** Shared schemas and checks for job commands. Each command names a job and is checked against its state first. */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import type { Refusal } from '../state-machine/outcome.ts';
 import {
   command,
   type CommandRule,
@@ -11,8 +11,8 @@ import {
   type Role,
   type RuleContext,
   type WhenFull,
-} from '../machine/projection.ts';
-import { JSON_OBJECT, TEXT } from '../work-queue/work-item.ts';
+} from '../state-machine/projection.ts';
+import { JSON_OBJECT, TEXT } from '../work-queue/items/work-item.ts';
 import { gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
 import {

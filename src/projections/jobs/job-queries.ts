@@ -1,7 +1,7 @@
 /** Queries for jobs and the DC-manager map. Claims that are fenced off are omitted. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
-import { rulesInForce } from '../machine/rules.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
+import { rulesInForce } from '../state-machine/rules.ts';
 import { claimKey, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { type GateRow, GATES } from './gate-table.ts';
 import type { JobStatus } from './job-states.ts';

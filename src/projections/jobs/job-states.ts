@@ -9,7 +9,7 @@
  *
  * A job moves to the right and may skip states. It never moves back and never leaves a terminal state.
  */
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 
 /** The statuses in lifecycle order. The last four are terminal. */
 export const JOB_STATUSES = [

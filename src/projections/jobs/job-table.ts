@@ -1,9 +1,9 @@
 /** The table of jobs that gates coordinate across datacenters. */
 import { assert } from '../../base/assert.ts';
-import type { Moment, WritableTables } from '../machine/projection.ts';
+import type { Moment, WritableTables } from '../state-machine/projection.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import type { Json } from '../work-queue/work-item.ts';
+import type { Json } from '../work-queue/items/work-item.ts';
 import { isEnd, type JobStatus } from './job-states.ts';
 
 /**

@@ -5,15 +5,15 @@
  * Deleting a job also deletes its claims and results. `job-states.ts` lists the legal commands for each state.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   type Decision,
   type FoldsOf,
   projection,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import type { WritableTable } from '../tables/table.ts';
 import { CLAIM_COMMANDS } from './claim-commands.ts';
 import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS } from './claim-table.ts';

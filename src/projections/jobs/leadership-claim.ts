@@ -11,8 +11,8 @@
  * Any other token is rejected as `stale-token`.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { claimKey, type ClaimRow, gateLeader, heldClaim, JOB_CLAIMS } from './claim-table.ts';
 import { claim, refuseStaleToken, checkTokenIssued } from './claims.ts';
 import { ADDRESS, JOB } from './job-command.ts';

@@ -1,6 +1,6 @@
 /** Tables for the results of a job in each datacenter, and their aggregation. */
 import type { TableDefinition } from '../tables/table.ts';
-import type { Json } from '../work-queue/work-item.ts';
+import type { Json } from '../work-queue/items/work-item.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 
 /** The maximum number of workflow results across all jobs. Further results are rejected. */

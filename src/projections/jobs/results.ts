@@ -1,8 +1,8 @@
 /** Commands and folds for job results. Each datacenter reports once, and the last report ends the job. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { refuse, refuseFor, type Refusal, type RefusalReason } from '../machine/outcome.ts';
-import type { Decision, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { refuse, refuseFor, type Refusal, type RefusalReason } from '../state-machine/outcome.ts';
+import type { Decision, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
 import { gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
 import { BOUNDED_JSON, COUNT, ERRORS, JOB, jobCommand, withToken } from './job-command.ts';

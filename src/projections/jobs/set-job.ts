@@ -1,8 +1,8 @@
 /** The schema, checks and row update of `set_job`. Omitted fields keep their values. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Moment } from '../machine/projection.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { Moment } from '../state-machine/projection.ts';
 import { BOUNDED_JSON, ERRORS, checkJobState, JOB } from './job-command.ts';
 import { isEnd, isForward, JOB_STATUSES } from './job-states.ts';
 import { DATACENTERS_MAX, type JobRow } from './job-table.ts';

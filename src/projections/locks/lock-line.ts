@@ -15,8 +15,8 @@
  * every other waiter must join again within one turn. Any number of absent waiters delays the rest by two turns.
  */
 import { z } from 'zod';
-import { grantExpiresAt } from '../machine/grants.ts';
-import { type RefusalReason, refuseFor } from '../machine/outcome.ts';
+import { grantExpiresAt } from '../state-machine/grants.ts';
+import { type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -27,7 +27,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 import { LOCKS, lockStateOf } from './lock-table.ts';

@@ -3,9 +3,9 @@
  * index. Only the remaining time of a lease is computed from the clock.
  */
 import { z } from 'zod';
-import { secondsUntil } from '../machine/grants.ts';
+import { secondsUntil } from '../state-machine/grants.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../state-machine/projection.ts';
 import { lineLength, lineOf, LOCK_WAITERS, type LockWaiter } from './lock-line.ts';
 import { LOCKS, type LockState, lockStateOf } from './lock-table.ts';
 

@@ -5,9 +5,9 @@
  * `lockStateOf`, which returns the same state before and after the expiry is recorded.
  */
 import { z } from 'zod';
-import { grantExpiresAt, isGrantExpired } from '../machine/grants.ts';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import type { Moment } from '../machine/projection.ts';
+import { grantExpiresAt, isGrantExpired } from '../state-machine/grants.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import type { Moment } from '../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 

@@ -22,9 +22,9 @@
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
-import { secondsUntil, grantExpiresAt } from '../machine/grants.ts';
-import { TOKEN } from '../machine/identifier.ts';
-import { refuse, type Refusal, type RefusalReason, refuseFor } from '../machine/outcome.ts';
+import { secondsUntil, grantExpiresAt } from '../state-machine/grants.ts';
+import { TOKEN } from '../state-machine/identifier.ts';
+import { refuse, type Refusal, type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -35,7 +35,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import {
   LINE_COMMANDS,
   LINE_FOLDS,

@@ -8,7 +8,7 @@
  *  unhealthy no manager is alive, or no worker is alive
  * ```
  */
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { type NodeRow, NODES } from './node-table.ts';
 
 /** Health states, best first. */

@@ -1,12 +1,12 @@
 /** The last join, death or departure of each node, since rules version 3. Other groups copy these rows into their logs. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
 import {
   DUTIES_MAX,
   type Moment,
   type ReadonlyTables,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { NODES, type NodeState } from './node-table.ts';
 

@@ -1,6 +1,6 @@
 /** Queries on the nodes of the fleet. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { type NodeRow, NODES, type NodeState, unavailableReasonOf } from './node-table.ts';
 
 export interface NodeView extends NodeRow {

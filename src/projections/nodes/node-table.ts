@@ -1,5 +1,5 @@
 /** The table of the fleet's nodes. It holds the state agreed in the log, not the local view of any one node. */
-import type { Moment, ReadonlyTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
 import { countedColumns } from '../tables/row-bytes.ts';

@@ -11,8 +11,8 @@
  */
 import { z } from 'zod';
 import { GPU_MODEL } from '../placement/gpu-power.ts';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { refuse, type Refusal } from '../machine/outcome.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -23,7 +23,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import { FLEET_CHANGES, noteFleetChange } from './fleet-changes.ts';
 import {

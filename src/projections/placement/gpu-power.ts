@@ -11,9 +11,9 @@
  * and separators.
  */
 import { z } from 'zod';
-import { refuse } from '../machine/outcome.ts';
-import { command, projection, type ReadonlyTables } from '../machine/projection.ts';
-import { rulesInForce } from '../machine/rules.ts';
+import { refuse } from '../state-machine/outcome.ts';
+import { command, projection, type ReadonlyTables } from '../state-machine/projection.ts';
+import { rulesInForce } from '../state-machine/rules.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
 export const UNKNOWN_POWER_MILLI = 100;

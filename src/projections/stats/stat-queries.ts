@@ -1,5 +1,5 @@
 /** Queries that merge the measurement windows of all nodes into steps of equal length. */
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { STATS_WINDOWS, type StatsWindowRow } from './stats.ts';
 
 export interface StatsRange {

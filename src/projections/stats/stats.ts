@@ -6,7 +6,7 @@
  * merged by adding counts. The format is also readable in the log.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
 import {
   command,
   type Decision,
@@ -14,7 +14,7 @@ import {
   projection,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
 /** The maximum number of windows. Older windows are evicted but remain in the log. */

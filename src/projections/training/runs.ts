@@ -1,10 +1,10 @@
 /** Tracks training runs, which are work items, by reacting to facts of the work queue. Rates the resulting models. */
 import { z } from 'zod';
-import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import { reactions } from '../machine/reactions.ts';
+import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
+import { reactions } from '../state-machine/reactions.ts';
 import { announce } from '../webhooks/outbox.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
-import { TEXT } from '../work-queue/work-item.ts';
+import { TEXT } from '../work-queue/items/work-item.ts';
 import {
   changeTraining,
   ELO_MAX,

@@ -1,9 +1,9 @@
 /** Tables for training configurations and for the thresholds that apply to all of them. */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
-import type { ReadonlyTables, WritableTables } from '../machine/projection.ts';
+import type { ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
-import type { Json, Requirements } from '../work-queue/work-item.ts';
+import type { Json, Requirements } from '../work-queue/items/work-item.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 
 /** The maximum number of configurations. The leader scans all of them on each check for due duties. */

@@ -9,7 +9,7 @@
  * ```
  */
 import { z } from 'zod';
-import { refuse } from '../machine/outcome.ts';
+import { refuse } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -21,11 +21,11 @@ import {
   projection,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
 import { announce } from '../webhooks/outbox.ts';
 import { addWork } from '../work-queue/add-work.ts';
-import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/work-item.ts';
+import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/items/work-item.ts';
 import { ELO, rateModel, roundElo } from './runs.ts';
 import {
   changeTraining,

@@ -1,7 +1,7 @@
 /** Computes when a training run is due, and its priority. Shared by the duty, its rule and the queries. */
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { checkUniqueKey } from '../work-queue/add-work.ts';
-import { checkQueueCapacity } from '../work-queue/queues.ts';
+import { checkQueueCapacity } from '../work-queue/items/queues.ts';
 import { runKey, type Thresholds, thresholdsIn, type TrainingRow } from './training-table.ts';
 
 /** The states in order of precedence. A configuration is in the first state whose condition holds. */

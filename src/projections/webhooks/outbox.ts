@@ -10,8 +10,8 @@
  * may have trimmed them, or the node may have started from a snapshot. Rows are part of every snapshot and backup.
  */
 import { assert } from '../../base/assert.ts';
-import type { Moment, ReadonlyTables, WritableTables } from '../machine/projection.ts';
-import { realTime } from '../machine/real-time.ts';
+import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
+import { realTime } from '../state-machine/real-time.ts';
 import type { TableDefinition } from '../tables/table.ts';
 import type { EventType, Format, WebhookEvent } from './events.ts';
 import { countedColumns } from '../tables/row-bytes.ts';

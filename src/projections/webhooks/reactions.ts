@@ -1,10 +1,10 @@
 /** Turns facts of other projections into webhook events. Changes no outcome or row unless a webhook subscribes. */
 import { assert } from '../../base/assert.ts';
-import type { Moment, Projection, RuleContext, WritableTables } from '../machine/projection.ts';
-import { reactions } from '../machine/reactions.ts';
-import { catchUp } from '../machine/real-time.ts';
+import type { Moment, Projection, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import { reactions } from '../state-machine/reactions.ts';
+import { catchUp } from '../state-machine/real-time.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';
-import type { BenchFacts } from '../work-queue/bench.ts';
+import type { BenchFacts } from '../work-queue/holders/bench.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
 import type { EventData } from './events.ts';
 import { announce, subscribers } from './outbox.ts';

@@ -1,6 +1,6 @@
 /** Queries for webhooks. Views never include the encrypted URL and secrets. */
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import type { WebhookEvent } from './events.ts';
 import { backlogOf, nextEvent, type OutboxRow, type WebhookRow, WEBHOOKS } from './outbox.ts';
 

@@ -6,8 +6,8 @@
  * (`api/endpoint/proposal.ts`).
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import { refuse } from '../machine/outcome.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { refuse } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -16,7 +16,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
   type WritableTables,
-} from '../machine/projection.ts';
+} from '../state-machine/projection.ts';
 import { EVENT_TYPES, EVENT_TYPES_2, type EventData, FORMATS } from './events.ts';
 import {
   announce,

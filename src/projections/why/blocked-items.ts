@@ -5,11 +5,11 @@
  * to all that wait for it, so a chain of any length is visited once.
  */
 import { formatCount } from '../../base/format.ts';
-import type { Moment, ReadonlyTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
 import { NODES } from '../nodes/node-table.ts';
-import { shapeOf } from '../work-queue/shape.ts';
-import { TEMPORARY_EXCLUSIONS } from '../work-queue/temporary-exclusions.ts';
-import { HELD, isEnded, WAITING, WORK, type WorkRow } from '../work-queue/work-table.ts';
+import { shapeOf } from '../work-queue/items/shape.ts';
+import { TEMPORARY_EXCLUSIONS } from '../work-queue/scheduling/temporary-exclusions.ts';
+import { HELD, isEnded, WAITING, WORK, type WorkRow } from '../work-queue/items/work-table.ts';
 import { createAlert } from './alert.ts';
 import { brokenReason } from './dependency-reasons.ts';
 import { findBlock } from './explain.ts';

@@ -1,6 +1,6 @@
 /** The alerts about the nodes of the cluster. */
 import { formatCount, formatNames } from '../../base/format.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { NODES } from '../nodes/node-table.ts';
 import { type Alert, createAlert } from './alert.ts';
 

@@ -10,12 +10,12 @@
  * An item that is not offered yet also gets the reasons that would keep it waiting afterwards, such as a misspelled GPU.
  */
 import { formatCount, formatDuration, formatNames, formatNumber } from '../../base/format.ts';
-import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
-import { realTime } from '../machine/real-time.ts';
+import type { QueryMoment, ReadonlyTables } from '../state-machine/projection.ts';
+import { realTime } from '../state-machine/real-time.ts';
 import { acceptedGpuKeys } from '../placement/gpu-power.ts';
-import { queueRow } from '../work-queue/queues.ts';
-import { RESERVATIONS } from '../work-queue/reservation-table.ts';
-import { type Claimer, demandOfRow } from '../work-queue/shape.ts';
+import { queueRow } from '../work-queue/items/queues.ts';
+import { RESERVATIONS } from '../work-queue/scheduling/reservation-table.ts';
+import { type Claimer, demandOfRow } from '../work-queue/items/shape.ts';
 import {
   isEnded,
   isGranted,
@@ -23,7 +23,7 @@ import {
   readyAt,
   WORK,
   type WorkRow,
-} from '../work-queue/work-table.ts';
+} from '../work-queue/items/work-table.ts';
 import { dependencyReasons, stateOf } from './dependency-reasons.ts';
 import type { WaitReason, WorkExplanation } from './explanation.ts';
 import { countItemsAhead, type ItemsAhead } from './items-ahead.ts';

@@ -1,6 +1,6 @@
 /** The response that explains why an item waits. `docs/waiting.md` describes each code. */
 import { z } from 'zod';
-import { STATUSES } from '../work-queue/work-table.ts';
+import { STATUSES } from '../work-queue/items/work-table.ts';
 
 export const REASON_CODES = [
   'dependency-failed',

@@ -3,9 +3,9 @@
  * A row has only the error of its last failed attempt, and loses it when the item completes.
  */
 import { formatCount, formatNumber } from '../../base/format.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
-import { ENDED_KEPT_MS } from '../work-queue/retention.ts';
-import { HELD, isEnded, isGranted, WAITING, type WorkRow } from '../work-queue/work-table.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
+import { ENDED_KEPT_MS } from '../work-queue/items/retention.ts';
+import { HELD, isEnded, isGranted, WAITING, type WorkRow } from '../work-queue/items/work-table.ts';
 import { createAlert } from './alert.ts';
 import { causeOf, signatureOf } from './error-signature.ts';
 import { type AlertItem, type ItemAlert, itemOf, subjectOf } from './item-groups.ts';

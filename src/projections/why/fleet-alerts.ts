@@ -1,8 +1,8 @@
 /** The alerts about machines and queues. */
 import { formatCount, formatNames, formatNumber } from '../../base/format.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { isLogOnly, type NodeRow, NODES } from '../nodes/node-table.ts';
-import { QUEUES, waitingIn } from '../work-queue/queues.ts';
+import { QUEUES, waitingIn } from '../work-queue/items/queues.ts';
 import { type Alert, createAlert } from './alert.ts';
 
 export const MACHINE_ALERTS = ['machines-dead', 'machines-benched', 'machines-disk'] as const;

@@ -1,9 +1,9 @@
 /** Describes machines with the items that they run, and counts the GPUs of the fleet. */
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { type NodeRow, NODES, unavailableReasonOf } from '../nodes/node-table.ts';
-import { arrivalOf } from '../work-queue/pending-items.ts';
-import { gpuMilliOf } from '../work-queue/shape.ts';
-import { WORK, type WorkRow } from '../work-queue/work-table.ts';
+import { arrivalOf } from '../work-queue/items/pending-items.ts';
+import { gpuMilliOf } from '../work-queue/items/shape.ts';
+import { WORK, type WorkRow } from '../work-queue/items/work-table.ts';
 import { isMachine } from './fleet-alerts.ts';
 import type { Sliced } from './slices.ts';
 

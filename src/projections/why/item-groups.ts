@@ -1,7 +1,7 @@
 /** Collects the items of each alert, so that its count and its list always agree. */
 import { checksum } from '../../log/format/checksum.ts';
-import { arrivalOf } from '../work-queue/pending-items.ts';
-import type { WorkRow } from '../work-queue/work-table.ts';
+import { arrivalOf } from '../work-queue/items/pending-items.ts';
+import type { WorkRow } from '../work-queue/items/work-table.ts';
 import type { Alert } from './alert.ts';
 
 export interface AlertItem {

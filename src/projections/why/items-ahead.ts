@@ -5,8 +5,8 @@
  * If n items of its own group arrived earlier, the item is granted in round n + 1. By then, each other group of its
  * priority has had n turns, or n + 1 if that group comes first.
  */
-import type { ReadonlyTables } from '../machine/projection.ts';
-import { ClaimSearch } from '../work-queue/claim-search.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
+import { ClaimSearch } from '../work-queue/scheduling/claim-search.ts';
 import {
   ANY_NODE,
   arrivalOf,
@@ -14,11 +14,11 @@ import {
   PENDING,
   type PriorityLevel,
   type WaitingGroup,
-} from '../work-queue/pending-items.ts';
-import { openQueues, queueRow } from '../work-queue/queues.ts';
-import type { Claimer } from '../work-queue/shape.ts';
-import { turnOrderOf } from '../work-queue/turns.ts';
-import { WORK, type WorkRow } from '../work-queue/work-table.ts';
+} from '../work-queue/items/pending-items.ts';
+import { openQueues, queueRow } from '../work-queue/items/queues.ts';
+import type { Claimer } from '../work-queue/items/shape.ts';
+import { turnOrderOf } from '../work-queue/scheduling/turns.ts';
+import { WORK, type WorkRow } from '../work-queue/items/work-table.ts';
 
 /** The maximum number of items that one count examines. It runs in one turn of the event loop. */
 export const EXAMINED_MAX = 10_000;

@@ -1,9 +1,9 @@
 /** Explains why the machines that fit an item have not taken it. */
 import { formatCount, formatNames } from '../../base/format.ts';
-import { realTime } from '../machine/real-time.ts';
+import { realTime } from '../state-machine/real-time.ts';
 import { NODES } from '../nodes/node-table.ts';
-import { reservationsOf } from '../work-queue/reservation-table.ts';
-import { TEMPORARY_EXCLUSIONS } from '../work-queue/temporary-exclusions.ts';
+import { reservationsOf } from '../work-queue/scheduling/reservation-table.ts';
+import { TEMPORARY_EXCLUSIONS } from '../work-queue/scheduling/temporary-exclusions.ts';
 import { NAMED_MAX, type ReasonCode, type WaitReason } from './explanation.ts';
 import type { JudgedMachine, Verdict, Waiting } from './machine-verdicts.ts';
 

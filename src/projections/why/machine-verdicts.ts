@@ -4,11 +4,11 @@
  * A machine is known from its registration, from a claim that waits on the node that is asked, or because it holds an
  * item of the queue. Only the second source is not in the tables.
  */
-import type { Moment, ReadonlyTables } from '../machine/projection.ts';
+import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
 import { type Bar, barOf, NODES } from '../nodes/node-table.ts';
 import type { ClaimFilter } from '../placement/claim-filter.ts';
-import { reservationsOf } from '../work-queue/reservation-table.ts';
-import { atLeast, type Capacity, spareBeside } from '../work-queue/reservations.ts';
+import { reservationsOf } from '../work-queue/scheduling/reservation-table.ts';
+import { atLeast, type Capacity, spareBeside } from '../work-queue/scheduling/reservations.ts';
 import {
   type Amounts,
   type Claimer,
@@ -18,9 +18,9 @@ import {
   fits,
   subtractDemand,
   vetoOf,
-} from '../work-queue/shape.ts';
-import { registeredFilter, TEMPORARY_EXCLUSIONS } from '../work-queue/temporary-exclusions.ts';
-import { HELD, WORK, type WorkRow, workRow } from '../work-queue/work-table.ts';
+} from '../work-queue/items/shape.ts';
+import { registeredFilter, TEMPORARY_EXCLUSIONS } from '../work-queue/scheduling/temporary-exclusions.ts';
+import { HELD, WORK, type WorkRow, workRow } from '../work-queue/items/work-table.ts';
 import { isOfferedBefore } from './items-ahead.ts';
 
 /** A claim that found no work and waits for some. */

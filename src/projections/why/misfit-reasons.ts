@@ -2,8 +2,8 @@
 import { formatNames, formatNumber } from '../../base/format.ts';
 import { findNearestIgnoringCase } from '../../base/nearest.ts';
 import { acceptedGpuKeys } from '../placement/gpu-power.ts';
-import { type Amounts, demandOfRow } from '../work-queue/shape.ts';
-import type { WorkRow } from '../work-queue/work-table.ts';
+import { type Amounts, demandOfRow } from '../work-queue/items/shape.ts';
+import type { WorkRow } from '../work-queue/items/work-table.ts';
 import type { WaitReason } from './explanation.ts';
 import type { JudgedMachine, MISFITS, Worker } from './machine-verdicts.ts';
 

@@ -5,10 +5,10 @@ import { ASSIGNMENTS } from '../assignments/assignment-table.ts';
 import { JOBS } from '../jobs/job-table.ts';
 import { lineOf } from '../locks/lock-line.ts';
 import { LOCKS, type LockState, lockStateOf } from '../locks/lock-table.ts';
-import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
+import type { QueryMoment, ReadonlyTables } from '../state-machine/projection.ts';
 import { barOf, NODES } from '../nodes/node-table.ts';
-import { QUEUES, waitingIn } from '../work-queue/queues.ts';
-import { WAITING, WORK } from '../work-queue/work-table.ts';
+import { QUEUES, waitingIn } from '../work-queue/items/queues.ts';
+import { WAITING, WORK } from '../work-queue/items/work-table.ts';
 import { stateOf } from './dependency-reasons.ts';
 
 type Describe = (tables: ReadonlyTables, id: string, moment: QueryMoment) => string | undefined;

@@ -10,8 +10,8 @@
  * depend on the page that it is on.
  */
 import type { Subject } from '../../base/subject.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
-import { isGranted, WORK } from '../work-queue/work-table.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
+import { isGranted, WORK } from '../work-queue/items/work-table.ts';
 import { AttemptEnds } from './attempt-ends.ts';
 import { searchedFor, selectOccurrences } from './selection.ts';
 import { type Repeats, StepList } from './step-list.ts';

@@ -1,7 +1,7 @@
 /** Lets a long scan of the work table pause, so that the node can serve requests and apply entries meanwhile. */
-import type { ReadonlyTables } from '../machine/projection.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import type { IndexKey } from '../tables/ordered-index.ts';
-import { type Status, WORK, type WorkRow } from '../work-queue/work-table.ts';
+import { type Status, WORK, type WorkRow } from '../work-queue/items/work-table.ts';
 
 /** A computation that yields the effort spent since its last pause. Reading one row is an effort of 1. */
 export type Sliced<Result = void> = Generator<number, Result>;

@@ -2,9 +2,9 @@
 import { LruMap } from '../../base/lru-map.ts';
 import type { Subject } from '../../base/subject.ts';
 import type { Entry } from '../../log/format/command.ts';
-import { historiesIn, type HistoryRow } from '../machine/histories.ts';
-import type { Outcome } from '../machine/outcome.ts';
-import type { ReadonlyTables } from '../machine/projection.ts';
+import { historiesIn, type HistoryRow } from '../state-machine/histories.ts';
+import type { Outcome } from '../state-machine/outcome.ts';
+import type { ReadonlyTables } from '../state-machine/projection.ts';
 import type { Claim } from '../work-queue/claim-work.ts';
 import type { Fields } from './template.ts';
 

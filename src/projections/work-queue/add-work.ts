@@ -1,6 +1,6 @@
 /** Rules for adding work, as a single item or as a batch with one result per item. */
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import {
   refuseCycle,
   type Component,
@@ -10,9 +10,9 @@ import {
   unmetDependenciesOf,
 } from './dependencies.ts';
 import { emitWorkFact } from './facts.ts';
-import { checkQueueCapacity } from './queues.ts';
-import type { WorkItem } from './work-item.ts';
-import { waitingStatus, WORK } from './work-table.ts';
+import { checkQueueCapacity } from './items/queues.ts';
+import type { WorkItem } from './items/work-item.ts';
+import { waitingStatus, WORK } from './items/work-table.ts';
 
 /** The result for one item of a batch. */
 export type ItemResult =

@@ -1,14 +1,14 @@
 /** Commands that retry or cancel many items in one entry, with one result for each. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../machine/identifier.ts';
-import type { Refusal } from '../machine/outcome.ts';
-import { command, type Decision, type RuleContext } from '../machine/projection.ts';
+import { IDENTIFIER } from '../state-machine/identifier.ts';
+import type { Refusal } from '../state-machine/outcome.ts';
+import { command, type Decision, type RuleContext } from '../state-machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';
 import { refuseTransition } from './holder-commands.ts';
 import { cancelWork, retryWork } from './operator-commands.ts';
-import { TEXT, WORK_ITEM } from './work-item.ts';
-import { hasStatus } from './work-search.ts';
-import { STATUSES, WORK } from './work-table.ts';
+import { TEXT, WORK_ITEM } from './items/work-item.ts';
+import { hasStatus } from './items/work-search.ts';
+import { STATUSES, WORK } from './items/work-table.ts';
 
 /** Each fact repeats the reason or the excluded nodes, so these batches are smaller than others. */
 const CHANGED_MAX = 250;

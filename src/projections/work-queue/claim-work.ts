@@ -5,18 +5,18 @@
  * A claim by filter first activates the scheduled items that are due in its queues, so that a late duty does not hide
  * work. A claim by id grants that item or nothing.
  */
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, Moment, ReadonlyTables, RuleContext } from '../machine/projection.ts';
-import { realTime } from '../machine/real-time.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { Decision, Moment, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
+import { realTime } from '../state-machine/real-time.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
 import { barOf, isBarred, NODES } from '../nodes/node-table.ts';
-import { inClaimOrder } from './claim-order.ts';
-import type { ItemSearch } from './claim-search.ts';
+import { inClaimOrder } from './scheduling/claim-order.ts';
+import type { ItemSearch } from './scheduling/claim-search.ts';
 import { activateReady } from './dependencies.ts';
 import { expire } from './duties.ts';
 import { emitWorkFact } from './facts.ts';
-import { openQueues, queueRow } from './queues.ts';
-import { type Capacity, recordReservation, ReservingSearch, searchFor } from './reservations.ts';
+import { openQueues, queueRow } from './items/queues.ts';
+import { type Capacity, recordReservation, ReservingSearch, searchFor } from './scheduling/reservations.ts';
 import {
   type Claimer,
   claimerOf,
@@ -25,7 +25,7 @@ import {
   canClaim,
   nodeVetoOf,
   vetoOf,
-} from './shape.ts';
+} from './items/shape.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../placement/claim-filter.ts';
 import {
   type HeldRow,
@@ -38,7 +38,7 @@ import {
   WORK,
   type WorkRow,
   workRow,
-} from './work-table.ts';
+} from './items/work-table.ts';
 
 /** The maximum number of due items that a claim activates per queue. The `activate_work` duty handles the rest. */
 const ACTIVATED_MAX = 100;

@@ -5,12 +5,12 @@
  * Items in a batch may reference each other in any order. They are added in topological order, so each dependency has
  * already been added or rejected. Items in a cycle are rejected.
  */
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { ReadonlyTables, RuleContext } from '../machine/projection.ts';
-import { isAwaited, isCompleted, UNMEETABLE } from './dependency-failures.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
+import { isAwaited, isCompleted, UNMEETABLE } from './items/dependency-failures.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
-import type { WorkItem } from './work-item.ts';
-import { isReady, waitingStatus, WORK, type WorkRow, workRow } from './work-table.ts';
+import type { WorkItem } from './items/work-item.ts';
+import { isReady, waitingStatus, WORK, type WorkRow, workRow } from './items/work-table.ts';
 
 /** The maximum number of items that may ever wait for one item. Bounds the rows that its completion updates. */
 export const DEPENDENTS_MAX = 10_000;

@@ -1,20 +1,20 @@
 /** Duties of the work queue, which expire claims, activate scheduled items and end temporary node exclusions. */
-import { isGrantExpired, grantExpiresAt } from '../machine/grants.ts';
+import { isGrantExpired, grantExpiresAt } from '../state-machine/grants.ts';
 import {
   type Due,
   DUTIES_MAX,
   type Moment,
   type ReadonlyTables,
   type RuleContext,
-} from '../machine/projection.ts';
-import { realTime } from '../machine/real-time.ts';
+} from '../state-machine/projection.ts';
+import { realTime } from '../state-machine/real-time.ts';
 import { NODES } from '../nodes/node-table.ts';
 import { activateReady } from './dependencies.ts';
-import { listUnmeetable } from './dependency-failures.ts';
+import { listUnmeetable } from './items/dependency-failures.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
-import { isKept } from './kept-claims.ts';
-import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './temporary-exclusions.ts';
-import { type HeldRow, isGranted, readyAt, timeoutAt, WORK, type WorkRow } from './work-table.ts';
+import { isKept } from './holders/kept-claims.ts';
+import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './scheduling/temporary-exclusions.ts';
+import { type HeldRow, isGranted, readyAt, timeoutAt, WORK, type WorkRow } from './items/work-table.ts';
 
 type Expired = Extract<Facts, { readonly type: 'work_expired' }>;
 

@@ -1,7 +1,7 @@
 /** The facts of the work queue, and the folds that apply them to the tables. */
-import type { FoldsOf, Moment, RuleContext, WritableTables } from '../machine/projection.ts';
-import { joinOrder, leaveOrder, recordTurn } from './claim-order.ts';
-import { forgetProcess, recordProcess } from './claim-processes.ts';
+import type { FoldsOf, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import { joinOrder, leaveOrder, recordTurn } from './scheduling/claim-order.ts';
+import { forgetProcess, recordProcess } from './holders/claim-processes.ts';
 import {
   dependencyError,
   isAwaited,
@@ -9,12 +9,12 @@ import {
   recordUnmeetable,
   recordWaiting,
   UNMEETABLE,
-} from './dependency-failures.ts';
-import { recordCompletion, recordFailure } from './failing-nodes.ts';
-import { forgetKept, recordKept } from './kept-claims.ts';
-import { keepResult, KEPT_RESULTS, releaseResults } from './kept-results.ts';
-import { forgetLapse, lapsedClaimOf, recordLapse } from './lapsed-claims.ts';
-import { nextToTrim, trimLimit } from './retention.ts';
+} from './items/dependency-failures.ts';
+import { recordCompletion, recordFailure } from './holders/failing-nodes.ts';
+import { forgetKept, recordKept } from './holders/kept-claims.ts';
+import { keepResult, KEPT_RESULTS, releaseResults } from './items/kept-results.ts';
+import { forgetLapse, lapsedClaimOf, recordLapse } from './holders/lapsed-claims.ts';
+import { nextToTrim, trimLimit } from './items/retention.ts';
 import {
   changedAt,
   changeQueue,
@@ -23,20 +23,20 @@ import {
   type Limits,
   type QueueLevel,
   queueRow,
-} from './queues.ts';
-import { removeReservation, type ReservationFacts, RESERVATIONS } from './reservation-table.ts';
-import { newRow } from './new-row.ts';
+} from './items/queues.ts';
+import { removeReservation, type ReservationFacts, RESERVATIONS } from './scheduling/reservation-table.ts';
+import { newRow } from './items/new-row.ts';
 import {
   forgetExclusion,
   hasExclusion,
   recordExclusion,
   TEMPORARY_EXCLUSIONS,
   type TemporaryExclusion,
-} from './temporary-exclusions.ts';
-import { copyOf, type Draft, sharedJson } from './row-layout.ts';
-import { shapeIn } from './shape.ts';
-import type { Json } from './work-item.ts';
-import { isEnd, UNHELD, WORK, type WorkRow, workRow } from './work-table.ts';
+} from './scheduling/temporary-exclusions.ts';
+import { copyOf, type Draft, sharedJson } from './items/row-layout.ts';
+import { shapeIn } from './items/shape.ts';
+import type { Json } from './items/work-item.ts';
+import { isEnd, UNHELD, WORK, type WorkRow, workRow } from './items/work-table.ts';
 
 /** The statuses of an item that waits to be claimed. */
 type Waiting = 'pending' | 'scheduled';

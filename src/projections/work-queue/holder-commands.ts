@@ -9,19 +9,19 @@
  * The response to an extension notifies the holder of a requested cancellation. The item is cancelled when the holder
  * fails or releases it, or when the claim expires. A completion is still accepted, because the work is already done.
  */
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import { secondsUntil } from '../machine/grants.ts';
-import type { Decision, Moment, RuleContext } from '../machine/projection.ts';
-import { realTime } from '../machine/real-time.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { secondsUntil } from '../state-machine/grants.ts';
+import type { Decision, Moment, RuleContext } from '../state-machine/projection.ts';
+import { realTime } from '../state-machine/real-time.ts';
 import { isDrained } from '../nodes/node-table.ts';
 import { toItemRefusal } from './add-work.ts';
-import { backoffMs } from './backoff.ts';
-import { slowIfFailing } from './bench.ts';
+import { backoffMs } from './scheduling/backoff.ts';
+import { slowIfFailing } from './holders/bench.ts';
 import { deadlineOf } from './claim-work.ts';
 import { activateReady, waitersFor } from './dependencies.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
-import { exclusionAfterFailure } from './temporary-exclusions.ts';
-import type { Json } from './work-item.ts';
+import { exclusionAfterFailure } from './scheduling/temporary-exclusions.ts';
+import type { Json } from './items/work-item.ts';
 import {
   type HeldRow,
   holderAt,
@@ -32,7 +32,7 @@ import {
   waitingStatus,
   WORK,
   type WorkRow,
-} from './work-table.ts';
+} from './items/work-table.ts';
 
 /** Identifies the claim that a caller presents. */
 interface ClaimRef {

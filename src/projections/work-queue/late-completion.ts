@@ -5,15 +5,15 @@
  * An item whose last attempt expired has the status `timeout`, and dependents with `on_dependency_failure: fail` have
  * failed because of it. A late completion retries those dependents, and the items that failed because of them.
  */
-import type { Refusal } from '../machine/outcome.ts';
-import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import type { Refusal } from '../state-machine/outcome.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { activateReady, DEPENDENTS_MAX, waitersFor } from './dependencies.ts';
-import { dependencyError } from './dependency-failures.ts';
+import { dependencyError } from './items/dependency-failures.ts';
 import { emitWorkFact } from './facts.ts';
 import { type Completion, completeWork } from './holder-commands.ts';
-import { lapsedClaimOf } from './lapsed-claims.ts';
+import { lapsedClaimOf } from './holders/lapsed-claims.ts';
 import { retryWork } from './operator-commands.ts';
-import { holderAt, isGranted, WORK, type WorkRow } from './work-table.ts';
+import { holderAt, isGranted, WORK, type WorkRow } from './items/work-table.ts';
 
 /** Decides `complete_work`, with or without `late`. */
 export function completeWorkOrLate(

@@ -6,11 +6,11 @@
  *
  * The refusals name neither the holder nor the status of another machine's item.
  */
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { CommandRule, Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { CommandRule, Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';
-import { lapsedClaimOf } from './lapsed-claims.ts';
-import { holderAt, WORK, type WorkRow } from './work-table.ts';
+import { lapsedClaimOf } from './holders/lapsed-claims.ts';
+import { holderAt, WORK, type WorkRow } from './items/work-table.ts';
 
 /** The rules version from which the rules check ownership. */
 export const MACHINE_TOKENS_SINCE = 3;

@@ -1,11 +1,11 @@
 /** Commands for operators and owners: cancel, retry and purge items, and pause, resume and limit queues. */
-import { refuse, type Refusal } from '../machine/outcome.ts';
-import type { Decision, ReadonlyTables, RuleContext } from '../machine/projection.ts';
+import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { checkUniqueKey } from './add-work.ts';
 import { emitWorkFact } from './facts.ts';
 import { refuseTransition } from './holder-commands.ts';
-import { type Limits, queueRow, checkQueueCapacity, checkQueueCount } from './queues.ts';
-import { BATCH_MAX } from './work-item.ts';
+import { type Limits, queueRow, checkQueueCapacity, checkQueueCount } from './items/queues.ts';
+import { BATCH_MAX } from './items/work-item.ts';
 import {
   type HeldRow,
   holderAt,
@@ -15,7 +15,7 @@ import {
   waitingStatus,
   WORK,
   type WorkRow,
-} from './work-table.ts';
+} from './items/work-table.ts';
 
 /** Runs `rule` on an item's row, or returns `not-found` if the item does not exist. */
 function withItem(ctx: RuleContext, work_id: string, rule: (row: WorkRow) => Decision): Decision {

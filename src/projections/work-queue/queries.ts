@@ -3,8 +3,8 @@
  * remaining time of a claim is computed from the local clock.
  */
 import { countsByName, type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import { grantExpiresAt } from '../machine/grants.ts';
-import type { QueryMoment, ReadonlyTables } from '../machine/projection.ts';
+import { grantExpiresAt } from '../state-machine/grants.ts';
+import type { QueryMoment, ReadonlyTables } from '../state-machine/projection.ts';
 import type { Claim } from './claim-work.ts';
 import {
   type QueueRow,
@@ -13,10 +13,10 @@ import {
   RETRY_AFTER_SECONDS,
   TOTALS,
   waitingIn,
-} from './queues.ts';
-import { RESERVATIONS } from './reservation-table.ts';
-import type { Requirements } from './work-item.ts';
-import { matchesSearch, selectionOf, type WorkSearch } from './work-search.ts';
+} from './items/queues.ts';
+import { RESERVATIONS } from './scheduling/reservation-table.ts';
+import type { Requirements } from './items/work-item.ts';
+import { matchesSearch, selectionOf, type WorkSearch } from './items/work-search.ts';
 import {
   holderAt,
   queueStatusLabel,
@@ -25,7 +25,7 @@ import {
   STATUSES,
   WORK,
   type WorkRow,
-} from './work-table.ts';
+} from './items/work-table.ts';
 
 /** An item as returned to callers, with GPU power as a fraction and the remaining time of its claim. */
 export interface WorkView extends Omit<

@@ -18,21 +18,21 @@
  * A claim's fencing token is the token of the entry that granted it. The token and the item's id identify the grant.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../machine/identifier.ts';
-import { command, DUTIES_MAX, projection, type ReadonlyTables } from '../machine/projection.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { command, DUTIES_MAX, projection, type ReadonlyTables } from '../state-machine/projection.ts';
 import { addWork, addWorkBatch } from './add-work.ts';
 import { batchCommands } from './batch-commands.ts';
-import { CLAIM_PROCESSES } from './claim-processes.ts';
+import { CLAIM_PROCESSES } from './holders/claim-processes.ts';
 import { claimWork } from './claim-work.ts';
 import { activateWork, due, endClaims, expireWork } from './duties.ts';
 import { settleDependents } from './dependencies.ts';
-import { FINISHED, UNMEETABLE } from './dependency-failures.ts';
+import { FINISHED, UNMEETABLE } from './items/dependency-failures.ts';
 import { type Facts, folds } from './facts.ts';
 import { extendWork, failWork, releaseWork, reportRunning, startWork } from './holder-commands.ts';
-import { KEPT_CLAIMS } from './kept-claims.ts';
-import { KEPT_RESULTS } from './kept-results.ts';
-import { LANES, turnLanesIntoGroups } from './lanes.ts';
-import { LAPSED_CLAIMS } from './lapsed-claims.ts';
+import { KEPT_CLAIMS } from './holders/kept-claims.ts';
+import { KEPT_RESULTS } from './items/kept-results.ts';
+import { LANES, turnLanesIntoGroups } from './scheduling/lanes.ts';
+import { LAPSED_CLAIMS } from './holders/lapsed-claims.ts';
 import { completeWorkOrLate } from './late-completion.ts';
 import { confineMachines } from './machine-tokens.ts';
 import {
@@ -43,10 +43,10 @@ import {
   retryWork,
   setQueue,
 } from './operator-commands.ts';
-import { TEMPORARY_EXCLUSIONS } from './temporary-exclusions.ts';
-import { LIMITS, queueRow, QUEUES } from './queues.ts';
-import { RESERVATIONS } from './reservation-table.ts';
-import { CAPACITY } from './reservations.ts';
+import { TEMPORARY_EXCLUSIONS } from './scheduling/temporary-exclusions.ts';
+import { LIMITS, queueRow, QUEUES } from './items/queues.ts';
+import { RESERVATIONS } from './scheduling/reservation-table.ts';
+import { CAPACITY } from './scheduling/reservations.ts';
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {
   BATCH_MAX,
@@ -55,9 +55,9 @@ import {
   TEXT,
   WORK_ITEM,
   WORK_ITEM_1,
-} from './work-item.ts';
-import { TURNS } from './turns.ts';
-import { ENDED, WAITING, WORK } from './work-table.ts';
+} from './items/work-item.ts';
+import { TURNS } from './scheduling/turns.ts';
+import { ENDED, WAITING, WORK } from './items/work-table.ts';
 
 /** The maximum retry delay that a holder may request: one week. */
 const DELAY_SECONDS_MAX = 7 * 24 * 60 * 60;

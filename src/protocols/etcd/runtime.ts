@@ -15,7 +15,7 @@ import { LruMap } from '../../base/lru-map.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
-import { requiredGroupHistory } from '../../projections/machine/histories.ts';
+import { requiredGroupHistory } from '../../projections/state-machine/histories.ts';
 import type { BackendHealth, Engine } from '../engine.ts';
 import type { NodeRpc } from '../transport/router.ts';
 import {

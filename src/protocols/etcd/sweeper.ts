@@ -7,7 +7,7 @@
  */
 import type { GroupId } from '../../log/format/group.ts';
 import { liveGroup } from '../../projections/groups/group-table.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
 import { type Condition, type EtcdStore, type Operation, withPrefix } from './etcd-store.ts';
 import { groupNamed, type Keys } from './layout.ts';
 

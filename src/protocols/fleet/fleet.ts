@@ -14,11 +14,11 @@
  * every entry.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { AppliedEntry } from '../../projections/machine/machine.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { NODES, type NodeRow } from '../../projections/nodes/node-table.ts';
-import { processOf } from '../../projections/work-queue/claim-processes.ts';
-import { WORK } from '../../projections/work-queue/work-table.ts';
+import { processOf } from '../../projections/work-queue/holders/claim-processes.ts';
+import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import type { Fields } from '../transport/fields.ts';
 import type { NodeRpc } from '../transport/router.ts';

@@ -8,13 +8,13 @@
  * A new leader has received no heartbeats yet, so its detector measures timeouts from the start of its leadership.
  */
 import { type NodeLevel, type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
-import { DUTIES_MAX, type ReadonlyTables } from '../../projections/machine/projection.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { DUTIES_MAX, type ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import {
   CLAIM_PROCESSES,
   type ClaimProcessRow,
-} from '../../projections/work-queue/claim-processes.ts';
-import { isKept } from '../../projections/work-queue/kept-claims.ts';
+} from '../../projections/work-queue/holders/claim-processes.ts';
+import { isKept } from '../../projections/work-queue/holders/kept-claims.ts';
 import type { FailureDetector } from './failure-detector.ts';
 
 /** The maximum number of node events per entry. Remaining events are proposed in the next run. */

@@ -5,8 +5,8 @@
 import type { Log } from '../../log/log.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock } from '../../base/time.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
 import type { Engine } from '../engine.ts';
 import { DigestCheck } from './digest-check.ts';
 import type { History } from './history.ts';

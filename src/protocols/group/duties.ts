@@ -11,7 +11,7 @@
  * Late, early or duplicate runs are harmless, because every duty rechecks its deadline when it is applied.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Due, Duty } from '../../projections/machine/projection.ts';
+import type { Due, Duty } from '../../projections/state-machine/projection.ts';
 
 /** The debounce delay, so that entries applied together trigger one check. */
 const LOOK_MS = 10;

@@ -13,10 +13,10 @@ import { COMMAND_BYTES_MAX } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { type AppliedEntry, Machine } from '../../projections/machine/machine.ts';
-import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
-import type { Duty, Projection, ReadonlyTables } from '../../projections/machine/projection.ts';
-import { rulesInForce, type StateRootRow } from '../../projections/machine/rules.ts';
+import { type AppliedEntry, Machine } from '../../projections/state-machine/state-machine.ts';
+import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
+import type { Duty, Projection, ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import { rulesInForce, type StateRootRow } from '../../projections/state-machine/rules.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
 import type {
   Configuration,
@@ -34,7 +34,7 @@ import type { ProposalResponse } from './proposal-response.ts';
 import { Proposer } from './proposals.ts';
 import type { DigestCheck } from './digest-check.ts';
 import { Duties } from './duties.ts';
-import { historyFrames, type NewHistory } from '../../projections/machine/histories.ts';
+import { historyFrames, type NewHistory } from '../../projections/state-machine/histories.ts';
 import { History } from './history.ts';
 import { HistoryEraser } from './history-eraser.ts';
 import { Lineage } from './lineage.ts';

@@ -15,8 +15,8 @@ import type { Retention } from '../../log/snapshots/retention.ts';
 import type { Command } from '../../log/format/command.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import type { ProposalResponse } from './proposal-response.ts';
 import type { Snapshots } from './snapshots.ts';
 

@@ -5,8 +5,8 @@ import {
   type EntryCriteria,
   type EntryMatcher,
 } from '../../projections/history/entry-matcher.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
-import { decodeOutcome } from '../../projections/machine/stored-outcome.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
+import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
 import type { History, IndexRange, RecordedEntry } from './history.ts';
 
 export interface HistoryQuery extends EntryCriteria {

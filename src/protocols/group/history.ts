@@ -16,12 +16,12 @@ import {
 } from '../../log/format/outcome-page.ts';
 import { indexOf, splitFrames, timestampOf } from '../../log/format/frame.ts';
 import type { OutcomePageReader } from '../../log/read/outcome-page-reader.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
 import {
   restoreRepeatedFields,
   needsCommandData,
-} from '../../projections/machine/stored-outcome.ts';
+} from '../../projections/state-machine/stored-outcome.ts';
 
 /** One stored entry: the stamped frame and the encoded outcome. */
 export interface RecordedEntry {

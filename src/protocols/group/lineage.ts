@@ -8,8 +8,8 @@ import {
   lastSharedIndex,
   type HistoryDivergence,
   findHistoryDivergence,
-} from '../../projections/machine/histories.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
+} from '../../projections/state-machine/histories.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
 
 /** A log index, and the history in which it was read. */
 export interface Cursor {

@@ -16,11 +16,11 @@
 import type { Command } from '../../log/format/command.ts';
 import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import { liveCount } from '../../projections/groups/group-table.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import type { CommandRule } from '../../projections/machine/projection.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { CommandRule } from '../../projections/state-machine/projection.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
-import { KEYS, SESSION_WINDOW } from '../../projections/machine/sessions.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
+import { KEYS, SESSION_WINDOW } from '../../projections/state-machine/sessions.ts';
 import { type Change, UNDO_LIMITS, undoBytesOf } from '../../projections/tables/undo-ring.ts';
 import type { ProposalResponse } from './proposal-response.ts';
 import { ByteBudget, formatMib } from '../../base/byte-budget.ts';

@@ -1,5 +1,5 @@
 /** The response that the caller of a proposal receives. */
-import type { Outcome, Replayed } from '../../projections/machine/outcome.ts';
+import type { Outcome, Replayed } from '../../projections/state-machine/outcome.ts';
 import type { EngineRefusal } from '../engine.ts';
 
 export type ProposalRefusal = EngineRefusal | 'idempotency-in-flight';

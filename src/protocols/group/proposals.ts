@@ -21,10 +21,10 @@ import {
 import { Compacted } from '../../log/format/log-error.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { isUnknownSession } from '../../projections/machine/client-sessions.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import { type Outcome, refuse, type Replayed } from '../../projections/machine/outcome.ts';
-import { isKeysFull } from '../../projections/machine/sessions.ts';
+import { isUnknownSession } from '../../projections/state-machine/client-sessions.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import { type Outcome, refuse, type Replayed } from '../../projections/state-machine/outcome.ts';
+import { isKeysFull } from '../../projections/state-machine/sessions.ts';
 import type { Engine, EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
 import type { ProposalResponse } from './proposal-response.ts';
 import type { History } from './history.ts';

@@ -4,8 +4,8 @@ import { Compacted } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
 import type { StateRestorer } from './restore.ts';
 
 export interface RebuilderOptions {

@@ -10,7 +10,7 @@
  */
 import { decodeOutcomePage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { OutcomePageReader } from '../../log/read/outcome-page-reader.ts';
-import type { FinishedPage } from '../../projections/machine/outcome-chain.ts';
+import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
 
 /** The recorded outcomes differ from those that this build computes, so the log does not match the rules. */
 export class OutcomeDivergenceError extends Error {

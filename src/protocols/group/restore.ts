@@ -14,8 +14,8 @@ import { damageError, isDamage, LogError } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { SnapshotInfo } from '../../log/snapshots/snapshot-file.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
-import { restoreSnapshot } from '../../projections/machine/snapshot.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import { restoreSnapshot } from '../../projections/state-machine/snapshot.ts';
 
 /**
  * The number of replay starting points to try. Wrong tables are usually detected within one or two snapshots, and each

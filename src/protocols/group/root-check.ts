@@ -22,11 +22,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Compacted } from '../../log/format/log-error.ts';
 import type { Clock } from '../../base/time.ts';
-import type { AppliedEntry, Machine } from '../../projections/machine/machine.ts';
-import { rootsAt } from '../../projections/machine/past-roots.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
-import type { StateRootRow } from '../../projections/machine/rules.ts';
-import type { SnapshotRoots } from '../../projections/machine/snapshot.ts';
+import type { AppliedEntry, Machine } from '../../projections/state-machine/state-machine.ts';
+import { rootsAt } from '../../projections/state-machine/past-roots.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import type { StateRootRow } from '../../projections/state-machine/rules.ts';
+import type { SnapshotRoots } from '../../projections/state-machine/snapshot.ts';
 import type { Engine } from '../engine.ts';
 import type { DigestCheck, Verdict } from './digest-check.ts';
 import type { Rebuilder } from './rebuild.ts';

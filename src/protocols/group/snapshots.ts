@@ -21,13 +21,13 @@ import { type Retention, retainedFrom } from '../../log/snapshots/retention.ts';
 import type { SnapshotInfo, SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Machine } from '../../projections/machine/machine.ts';
+import type { Machine } from '../../projections/state-machine/state-machine.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotRoots,
-} from '../../projections/machine/snapshot.ts';
+} from '../../projections/state-machine/snapshot.ts';
 import { StateRestorer } from './restore.ts';
 import { SnapshotPacer } from './snapshot-pacer.ts';
 

@@ -6,7 +6,7 @@ import { decodeEntry } from '../../log/format/command.ts';
 import { unpack } from '../../log/format/message-pack.ts';
 import { PAGE_ENTRIES, pageDigest } from '../../log/format/outcome-page.ts';
 import type { StretchFilter } from '../../log/store/filter-files.ts';
-import type { Outcome } from '../../projections/machine/outcome.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
 import { type SubjectVisitor, visitSubjects } from '../../projections/subjects.ts';
 import { actorKey } from './history-search.ts';
 import type { RecordedEntry } from './history.ts';

@@ -1,8 +1,8 @@
 /**
  * Records how far the wall clock is ahead of log time, in each group that this node leads. The wall clock jumps when
- * the machine is suspended or its clock is set (`projections/machine/real-time.ts`).
+ * the machine is suspended or its clock is set (`projections/state-machine/real-time.ts`).
  */
-import { clockCorrection } from '../../projections/machine/real-time.ts';
+import { clockCorrection } from '../../projections/state-machine/real-time.ts';
 import type { Group } from '../group/group.ts';
 
 export class ClockCorrections {

@@ -17,14 +17,14 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import { GATE_JOBS_MAX, type GateJob, unnotedJobs } from '../../projections/groups/gate-jobs.ts';
 import { type GroupMember, GROUPS, liveGroup } from '../../projections/groups/group-table.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import {
   isNewSummary,
   jobCounts,
   SUMMARIES_MAX,
   type SummaryRow,
 } from '../../projections/groups/summaries.ts';
-import { rulesInForce } from '../../projections/machine/rules.ts';
+import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import type { Group } from '../group/group.ts';
 import { termAt } from './sealed-copy.ts';
 

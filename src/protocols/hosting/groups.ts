@@ -28,8 +28,8 @@ import {
   liveGroupByName,
 } from '../../projections/groups/group-table.ts';
 import { SEALED_LOGS, sealedLog } from '../../projections/groups/sealed-logs.ts';
-import type { AppliedEntry } from '../../projections/machine/machine.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import type { GroupDirectory, NodeRpc } from '../transport/router.ts';
 import type { Group } from '../group/group.ts';
 import { HostedGroup } from './hosted-group.ts';

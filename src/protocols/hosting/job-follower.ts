@@ -16,7 +16,7 @@ import { fleetCursorOf, hasOpenJobs, lastEndOf } from '../../projections/groups/
 import { type GroupRow, jobOfGroup, liveGroup } from '../../projections/groups/group-table.ts';
 import { isEnd, type JobStatus } from '../../projections/jobs/job-states.ts';
 import { JOBS } from '../../projections/jobs/job-table.ts';
-import type { Duty, ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { Duty, ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { fleetChangesAfter } from '../../projections/nodes/fleet-changes.ts';
 
 /** The state of a group's jobs, as of the last entry that this node saw. */

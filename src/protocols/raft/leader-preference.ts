@@ -12,7 +12,7 @@
  * different modes therefore never pass leadership back and forth.
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { ReadonlyTables } from '../../projections/machine/projection.ts';
+import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { NODES } from '../../projections/nodes/node-table.ts';
 import type { ElectionReport } from '../engine.ts';
 import type { ElectionOrder } from './core/input.ts';

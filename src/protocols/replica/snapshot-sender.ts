@@ -19,7 +19,7 @@ import type { Log } from '../../log/log.ts';
 import { isDamage, type LogError } from '../../log/format/log-error.ts';
 import type { SnapshotReader, SnapshotStore } from '../../log/snapshots/snapshot-file.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { readManifest, type SnapshotManifest } from '../../projections/machine/snapshot.ts';
+import { readManifest, type SnapshotManifest } from '../../projections/state-machine/snapshot.ts';
 import { DialFailed } from '../transport/network.ts';
 import { OFFER_TOPIC } from './snapshot-receiver.ts';
 import { isMembers, isUint } from '../transport/fields.ts';

@@ -14,7 +14,7 @@ import { Compacted } from '../../log/format/log-error.ts';
 import { timestampOf } from '../../log/format/frame.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { RULES_VERSION, rulesInForce } from '../../projections/machine/rules.ts';
+import { RULES_VERSION, rulesInForce } from '../../projections/state-machine/rules.ts';
 import type { Group } from '../group/group.ts';
 import type { Check } from '../membership/checks.ts';
 import { RulesSupport, type Support } from './rules-support.ts';

@@ -1,7 +1,7 @@
 /** A running node with a token for each role, and for the machines `gpu-1` and `gpu-2`. */
 import { onTestFinished } from 'vitest';
 import { type Credential, parseTokens } from '../../../src/api/access/tokens.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { Listening } from '../../support/api/listening.ts';
 import { type NodeChanges, startNode, until } from '../../support/api/running-node.ts';
 import { Asking } from '../ask.ts';

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { permits, ROLES } from '../../../src/api/access/roles.ts';
 import type { Endpoint } from '../../../src/api/endpoint/endpoint.ts';
 import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
-import type { Role } from '../../../src/projections/machine/projection.ts';
+import type { Role } from '../../../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { Asking, type Said } from '../ask.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';

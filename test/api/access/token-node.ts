@@ -5,7 +5,7 @@ import { ROLES } from '../../../src/api/access/roles.ts';
 import { type Credential, digestOf } from '../../../src/api/access/tokens.ts';
 import { createHostCheck } from '../../../src/api/access/host.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
-import type { Role } from '../../../src/projections/machine/projection.ts';
+import type { Role } from '../../../src/projections/state-machine/projection.ts';
 
 export const TOKENS: Readonly<Record<Role, string>> = {
   reader: 'token-of-the-reader',

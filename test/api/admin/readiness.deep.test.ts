@@ -1,6 +1,6 @@
 /** `/readyz` answers 200 only while commands are taken. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { RulesSupport } from '../../../src/protocols/upgrade/rules-support.ts';
 import { until } from '../../support/condition.ts';
 import { freePorts } from '../../support/processes/free-ports.ts';

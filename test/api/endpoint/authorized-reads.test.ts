@@ -12,7 +12,7 @@ import { ParkedLocks } from '../../../src/api/state/parked-locks.ts';
 import { ok, type ServerContext } from '../../../src/api/endpoint/endpoint.ts';
 import { query } from '../../../src/api/endpoint/query.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
-import type { Role } from '../../../src/projections/machine/projection.ts';
+import type { Role } from '../../../src/projections/state-machine/projection.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 
 let node: RunningNode;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { entryJson } from '../../../src/api/wire/entry.ts';
 import { ENTRY_BYTES_MAX, entryText } from '../../../src/api/endpoint/entry-text.ts';
 import type { Entry } from '../../../src/log/format/command.ts';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
+import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
 import { runs } from '../../property-runs.ts';
 
 /** The end of an item, with a result of so many characters. */

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { HEAD_START_MS, ParkedClaims } from '../../../src/api/state/parked-claims.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
-import { claimerOf } from '../../../src/projections/work-queue/shape.ts';
+import { claimerOf } from '../../../src/projections/work-queue/items/shape.ts';
 import { CheckedAsking } from '../../openapi/described.ts';
 import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { AppliedIndexWaiter, WAITERS_MAX } from '../../../src/api/state/applied-index.ts';
 import { type ParkResult, PARKED_MAX, ParkedClaims } from '../../../src/api/state/parked-claims.ts';
-import { claimerOf } from '../../../src/projections/work-queue/shape.ts';
+import { claimerOf } from '../../../src/projections/work-queue/items/shape.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { Asking } from '../ask.ts';

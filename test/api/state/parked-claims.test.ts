@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { ParkedClaims } from '../../../src/api/state/parked-claims.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
-import { claimerOf } from '../../../src/projections/work-queue/shape.ts';
+import { claimerOf } from '../../../src/projections/work-queue/items/shape.ts';
 import { Asking, type Said } from '../ask.ts';
 import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { matchingSlices, sortWork, type WorkSort } from '../../../src/api/state/work-sort.ts';
 import type { IndexKey } from '../../../src/projections/tables/ordered-index.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';
 
 const NEVER = new AbortController().signal;

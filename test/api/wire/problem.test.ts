@@ -1,8 +1,8 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import { PROBLEMS, problem, type ProblemCode } from '../../../src/api/wire/problem.ts';
-import { REFUSAL_CODES } from '../../../src/projections/machine/outcome.ts';
+import { REFUSAL_CODES } from '../../../src/projections/state-machine/outcome.ts';
 import type { EngineRefusal } from '../../../src/protocols/engine.ts';
 import { Asking, type Said } from '../ask.ts';
 import { type NodeChanges, type RunningNode, startNode } from '../../support/api/running-node.ts';

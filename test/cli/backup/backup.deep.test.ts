@@ -2,7 +2,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 import { asked, quorate } from '../command.ts';
 import { listening, start } from '../started-node.ts';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { type LeaseParts, LockLease } from '../../../src/cli/lock/lock-lease.ts';
-import { pause } from '../../../src/client/deadlines.ts';
-import { QuorateError } from '../../../src/client/errors.ts';
-import type { Written } from '../../../src/client/types.ts';
-import { SLEW } from '../../../src/projections/machine/real-time.ts';
+import { pause } from '../../../src/client/connection/deadlines.ts';
+import { QuorateError } from '../../../src/client/connection/errors.ts';
+import type { Written } from '../../../src/client/calls/types.ts';
+import { SLEW } from '../../../src/projections/state-machine/real-time.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const TIMING = { ttlMs: 30_000, graceMs: 6_000 };

@@ -4,7 +4,7 @@ import { access, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { until } from '../../support/condition.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
 import { smallDisk } from '../../end-to-end/storage/tmpfs.ts';

@@ -1,7 +1,7 @@
 /** `quorate work logs`, and progress in lists, with a node and a worker loop in this process. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { realClock } from '../../../src/base/real-clock.ts';
-import { OutputStore } from '../../../src/cli/worker/output-store.ts';
+import { OutputStore } from '../../../src/worker/output/output-store.ts';
 import { type Client, connect, WorkFailure, type WorkHandler } from '../../../src/client/client.ts';
 import { type RunningNode, startNode, until } from '../../support/api/running-node.ts';
 import { temporaryFolder } from '../../support/folder.ts';

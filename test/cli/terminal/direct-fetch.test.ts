@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { fetchDirectly } from '../../../src/cli/terminal/direct-fetch.ts';
-import { isNeverSent } from '../../../src/client/failures.ts';
+import { isNeverSent } from '../../../src/client/connection/failures.ts';
 
 async function serve(listener: RequestListener): Promise<string> {
   const server = createServer(listener);

@@ -2,7 +2,7 @@ import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseGpusOrAuto } from '../../../src/cli/terminal/arguments.ts';
-import { NvidiaSmi, SMI_TIMEOUT_MS } from '../../../src/cli/worker/nvidia-smi.ts';
+import { NvidiaSmi, SMI_TIMEOUT_MS } from '../../../src/worker/gpus/nvidia-smi.ts';
 import { acquireResources, type Resources } from '../../../src/cli/worker/resources.ts';
 import { until } from '../../support/condition.ts';
 import {

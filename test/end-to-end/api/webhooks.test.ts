@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { quorate } from '../../cli/command.ts';
 import {
   answering,

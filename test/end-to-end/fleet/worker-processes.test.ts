@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { openProcessTable } from '../../../src/cli/worker/process-table.ts';
+import { openProcessTable } from '../../../src/worker/processes/process-table.ts';
 import { type Client, connect, type WorkItem } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';

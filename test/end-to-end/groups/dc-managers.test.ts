@@ -1,7 +1,7 @@
 /** The DC-manager map on three nodes: one answer everywhere, through the loss of a leader and a replay. */
 import { expect, test } from 'vitest';
 import { type Client, connect, type DcManager, QuorateError } from '../../../src/client/client.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
 import { offlineDigest } from '../../support/processes/digest.ts';

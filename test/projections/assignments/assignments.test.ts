@@ -21,9 +21,9 @@ import {
   PLACEMENTS,
   rankCandidates,
 } from '../../../src/projections/assignments/placement.ts';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import { rules } from '../../../src/projections/machine/rules.ts';
-import { sessions } from '../../../src/projections/machine/sessions.ts';
+import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
+import { rules } from '../../../src/projections/state-machine/rules.ts';
+import { sessions } from '../../../src/projections/state-machine/sessions.ts';
 import { expectDerivedFromRows, factsOf, stateOf, Timeline, tokenOf } from '../timeline.ts';
 
 function timeline(): Timeline {

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { explainRefusal } from '../../../src/api/endpoint/remedies.ts';
 import { DC_JOBS, WORKFLOWS } from '../../../src/projections/dc-jobs/dc-job-table.ts';
-import type { Refusal } from '../../../src/projections/machine/outcome.ts';
-import { tokenOf } from '../../../src/projections/machine/token.ts';
+import type { Refusal } from '../../../src/projections/state-machine/outcome.ts';
+import { tokenOf } from '../../../src/projections/state-machine/token.ts';
 import { DC_RESULTS } from '../../../src/projections/jobs/result-table.ts';
 import { projectionsOf } from '../../../src/projections/registry.ts';
 import { World } from '../../support/projections/world.ts';

@@ -15,8 +15,8 @@ import {
 } from '../../../src/projections/history/activity-queries.ts';
 import { Activity, ATTEMPTS_MAX } from '../../../src/projections/history/activity.ts';
 import { STEP_ROWS_MAX, StepCounts } from '../../../src/projections/history/step-counts.ts';
-import { gpuMilliOf } from '../../../src/projections/work-queue/shape.ts';
-import { isEnded, isGranted, WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { gpuMilliOf } from '../../../src/projections/work-queue/items/shape.ts';
+import { isEnded, isGranted, WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { anyStep, type Step } from '../../support/projections/any-history.ts';
 import { proposed } from '../../support/projections/command-table.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';

@@ -5,13 +5,13 @@ import { type FrameStamp, stampFrame } from '../../../src/log/format/frame.ts';
 import type { AuditEntry, AuditRecord } from '../../../src/log/format/audit-record.ts';
 import { decodeEntry } from '../../../src/log/format/command.ts';
 import type { AuditSource, AuditSnapshot } from '../../../src/projections/history/audit-source.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   type SnapshotRoots,
-} from '../../../src/projections/machine/snapshot.ts';
+} from '../../../src/projections/state-machine/snapshot.ts';
 
 export function seen(command: Command, place: FrameStamp, outcome?: Uint8Array): AuditEntry {
   const frame = encodeCommand(command);

@@ -7,7 +7,7 @@ import { type AuditSource, FINDINGS_MAX } from '../../../src/projections/history
 import { replay, type ReplayOptions } from '../../../src/projections/history/replay.ts';
 import { survey } from '../../../src/projections/history/survey.ts';
 import { verify } from '../../../src/projections/history/verify.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { Recorded, replaced, seen } from './recorded.ts';
 
 const silent = (): void => undefined;

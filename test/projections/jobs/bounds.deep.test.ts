@@ -1,6 +1,6 @@
 /** I8: the large bounds of `docs/jobs.md`, each reached. The small ones are beside their rules. */
 import { expect, test } from 'vitest';
-import { Measuring } from '../../../src/client/measuring.ts';
+import { Measuring } from '../../../src/client/calls/measuring.ts';
 import { SEALED_LOGS, sealedLogByName } from '../../../src/projections/groups/sealed-logs.ts';
 import { statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import { STATS_SOURCES, STATS_WINDOWS } from '../../../src/projections/stats/stats.ts';

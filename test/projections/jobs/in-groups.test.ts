@@ -1,7 +1,7 @@
 /** The commands of gates and managers are the same in every kind of group, and so is what follows from a death. */
 import { expect, test } from 'vitest';
 import { openClaimHolders } from '../../../src/projections/groups/release-claims.ts';
-import { cutSnapshot, encodeSnapshot } from '../../../src/projections/machine/snapshot.ts';
+import { cutSnapshot, encodeSnapshot } from '../../../src/projections/state-machine/snapshot.ts';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { projectionsOf } from '../../../src/projections/registry.ts';
 import { World } from '../../support/projections/world.ts';

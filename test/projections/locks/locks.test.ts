@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { GRACE_MS } from '../../../src/projections/machine/term-start.ts';
+import { GRACE_MS } from '../../../src/projections/state-machine/term-start.ts';
 import { listLocks, lockView } from '../../../src/projections/locks/lock-queries.ts';
 import { LOCKS, type LockRow, lockStateOf } from '../../../src/projections/locks/lock-table.ts';
 import { locks, LOCKS_MAX } from '../../../src/projections/locks/locks.ts';
-import { DUTIES_MAX } from '../../../src/projections/machine/projection.ts';
-import { rules } from '../../../src/projections/machine/rules.ts';
-import { sessions } from '../../../src/projections/machine/sessions.ts';
+import { DUTIES_MAX } from '../../../src/projections/state-machine/projection.ts';
+import { rules } from '../../../src/projections/state-machine/rules.ts';
+import { sessions } from '../../../src/projections/state-machine/sessions.ts';
 import { expectDerivedFromRows, factsOf, stateOf, Timeline, tokenOf } from '../timeline.ts';
 import { runs } from '../../property-runs.ts';
 

@@ -5,7 +5,7 @@ import { explainPlacement, PLACEMENTS } from '../../../src/projections/assignmen
 import {
   TEMPORARY_EXCLUSIONS,
   EXCLUSION_MS,
-} from '../../../src/projections/work-queue/temporary-exclusions.ts';
+} from '../../../src/projections/work-queue/scheduling/temporary-exclusions.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const WORKER = { worker: {}, reports: true, cpu_milli: 8000, memory_mib: 8000 };

@@ -5,7 +5,7 @@ import {
   acceptedGpuKeys,
   UNKNOWN_POWER_MILLI,
 } from '../../../src/projections/placement/gpu-power.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { World } from '../../support/projections/world.ts';
 
 const power = (model: string, world = new World()): number => gpuPower(world.tables, model);

@@ -1,7 +1,7 @@
 /** Measurements: written once, merged over nodes, and as exact as they say. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Measuring } from '../../../src/client/measuring.ts';
+import { Measuring } from '../../../src/client/calls/measuring.ts';
 import { statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import { STATS_WINDOWS, WINDOWS_MAX } from '../../../src/projections/stats/stats.ts';
 import { runs } from '../../property-runs.ts';

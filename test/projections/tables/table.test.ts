@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Table, type TableDefinition } from '../../../src/projections/tables/table.ts';
-import { Tables } from '../../../src/projections/machine/tables.ts';
+import { Tables } from '../../../src/projections/state-machine/tables.ts';
 import { UndoRing } from '../../../src/projections/tables/undo-ring.ts';
 
 interface Parcel {

@@ -5,7 +5,7 @@ import {
   DEFAULT_THRESHOLDS,
 } from '../../../src/projections/training/training-table.ts';
 import { OUTBOX } from '../../../src/projections/webhooks/outbox.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { DAWN, rowsOf, World } from '../../support/projections/world.ts';
 
 const HOUR = 3_600_000;

@@ -7,7 +7,7 @@ import {
   WEBHOOKS_MAX,
 } from '../../../src/projections/webhooks/outbox.ts';
 import { webhookView } from '../../../src/projections/webhooks/webhook-queries.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { World } from '../../support/projections/world.ts';
 
 const url = 'https://hooks.example';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Capacity } from '../../../src/client/capacity.ts';
+import { Capacity } from '../../../src/client/worker/capacity.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { explainWork } from '../../../src/projections/why/explain.ts';
 import { REASON_CODES, WorkExplanation } from '../../../src/projections/why/explanation.ts';
@@ -14,7 +14,7 @@ import {
 } from '../../../src/projections/why/machine-verdicts.ts';
 import { EXAMINED_MAX } from '../../../src/projections/why/items-ahead.ts';
 import { workView } from '../../../src/projections/work-queue/queries.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';
 
 interface Machine {

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Subject } from '../../../src/base/subject.ts';
-import { decodeOutcome } from '../../../src/projections/machine/stored-outcome.ts';
+import { decodeOutcome } from '../../../src/projections/state-machine/stored-outcome.ts';
 import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { subjectsOf } from '../../../src/projections/subjects.ts';
 import { readStory, SEARCH_MS } from '../../../src/projections/why/read-story.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DEPENDENTS_MAX } from '../../../src/projections/work-queue/dependencies.ts';
-import { QUEUES_MAX } from '../../../src/projections/work-queue/queues.ts';
-import { WORK_ITEM } from '../../../src/projections/work-queue/work-item.ts';
+import { QUEUES_MAX } from '../../../src/projections/work-queue/items/queues.ts';
+import { WORK_ITEM } from '../../../src/projections/work-queue/items/work-item.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

@@ -1,7 +1,7 @@
 /** Any command about a small world of work: few ids, so that they meet. */
 import * as fc from 'fast-check';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import type { QueueWorld } from '../../support/projections/queue-world.ts';
 

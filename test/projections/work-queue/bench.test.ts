@@ -2,13 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { nodeView } from '../../../src/projections/nodes/node-queries.ts';
 import { OUTBOX } from '../../../src/projections/webhooks/outbox.ts';
-import { BENCHED_MS, SLOWED_MS } from '../../../src/projections/work-queue/bench.ts';
+import { BENCHED_MS, SLOWED_MS } from '../../../src/projections/work-queue/holders/bench.ts';
 import {
   FAILURES_MAX,
   FAILURES_MAX_ON_PROBATION,
   failingRow,
   REMEMBERED_MAX,
-} from '../../../src/projections/work-queue/failing-nodes.ts';
+} from '../../../src/projections/work-queue/holders/failing-nodes.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';
 
 /** The machine fails new items, which `good` then completes. */

@@ -7,12 +7,12 @@ import {
   acceptedGpuKeys,
 } from '../../../src/projections/placement/gpu-power.ts';
 import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
-import { TURNS } from '../../../src/projections/work-queue/turns.ts';
-import { rulesInForce } from '../../../src/projections/machine/rules.ts';
-import { LANES } from '../../../src/projections/work-queue/lanes.ts';
-import { QUEUES } from '../../../src/projections/work-queue/queues.ts';
+import { TURNS } from '../../../src/projections/work-queue/scheduling/turns.ts';
+import { rulesInForce } from '../../../src/projections/state-machine/rules.ts';
+import { LANES } from '../../../src/projections/work-queue/scheduling/lanes.ts';
+import { QUEUES } from '../../../src/projections/work-queue/items/queues.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../../../src/projections/placement/claim-filter.ts';
-import { WORK, type WorkRow } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK, type WorkRow } from '../../../src/projections/work-queue/items/work-table.ts';
 import { anyFilter, anyItem, anySteps } from './any-command.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 import { runs } from '../../property-runs.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
-import { LANES } from '../../../src/projections/work-queue/lanes.ts';
-import { claimerOf, canClaim } from '../../../src/projections/work-queue/shape.ts';
+import { LANES } from '../../../src/projections/work-queue/scheduling/lanes.ts';
+import { claimerOf, canClaim } from '../../../src/projections/work-queue/items/shape.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';

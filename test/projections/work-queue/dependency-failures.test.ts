@@ -5,10 +5,10 @@ import {
   FINISHED_MAX,
   recordRemoval,
   UNMEETABLE,
-} from '../../../src/projections/work-queue/dependency-failures.ts';
+} from '../../../src/projections/work-queue/items/dependency-failures.ts';
 import type { TableDefinition } from '../../../src/projections/tables/table.ts';
-import { Tables } from '../../../src/projections/machine/tables.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { Tables } from '../../../src/projections/state-machine/tables.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const HOUR_MS = 3_600_000;

@@ -4,7 +4,7 @@
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
-import { ClaimSearch } from '../../../src/projections/work-queue/claim-search.ts';
+import { ClaimSearch } from '../../../src/projections/work-queue/scheduling/claim-search.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { GRACE_MS } from '../../../src/projections/machine/term-start.ts';
+import { GRACE_MS } from '../../../src/projections/state-machine/term-start.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { backoffMs } from '../../../src/projections/work-queue/backoff.ts';
+import { backoffMs } from '../../../src/projections/work-queue/scheduling/backoff.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

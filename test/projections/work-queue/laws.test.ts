@@ -1,24 +1,24 @@
 /** What holds after any history of commands. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
-import { TOKEN_EPOCH } from '../../../src/projections/machine/token.ts';
-import { rulesInForce } from '../../../src/projections/machine/rules.ts';
+import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { TOKEN_EPOCH } from '../../../src/projections/state-machine/token.ts';
+import { rulesInForce } from '../../../src/projections/state-machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import type { Facts } from '../../../src/projections/work-queue/facts.ts';
 import { tuplesUnder } from '../timeline.ts';
-import { LANES } from '../../../src/projections/work-queue/lanes.ts';
-import { groupOf } from '../../../src/projections/work-queue/pending-items.ts';
-import { QUEUES } from '../../../src/projections/work-queue/queues.ts';
-import { TURNS } from '../../../src/projections/work-queue/turns.ts';
-import { shapeOf } from '../../../src/projections/work-queue/shape.ts';
+import { LANES } from '../../../src/projections/work-queue/scheduling/lanes.ts';
+import { groupOf } from '../../../src/projections/work-queue/items/pending-items.ts';
+import { QUEUES } from '../../../src/projections/work-queue/items/queues.ts';
+import { TURNS } from '../../../src/projections/work-queue/scheduling/turns.ts';
+import { shapeOf } from '../../../src/projections/work-queue/items/shape.ts';
 import {
   isEnded,
   ENDED,
   WORK,
   type WorkRow,
-} from '../../../src/projections/work-queue/work-table.ts';
+} from '../../../src/projections/work-queue/items/work-table.ts';
 import { rowsOf } from '../../support/projections/world.ts';
 import { anySteps, type Step } from './any-command.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';

@@ -1,8 +1,8 @@
 /** Claims that keep their lease, and completions that arrive late. */
 import { describe, expect, test } from 'vitest';
 import type { Claim } from '../../../src/projections/work-queue/claim-work.ts';
-import { KEPT_CLAIMS } from '../../../src/projections/work-queue/kept-claims.ts';
-import { LAPSED_CLAIMS } from '../../../src/projections/work-queue/lapsed-claims.ts';
+import { KEPT_CLAIMS } from '../../../src/projections/work-queue/holders/kept-claims.ts';
+import { LAPSED_CLAIMS } from '../../../src/projections/work-queue/holders/lapsed-claims.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';
 
 const LEASE_MS = 60_000;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
 import { type Claim, hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
-import { RESERVATIONS } from '../../../src/projections/work-queue/reservation-table.ts';
-import { RESERVATION_MS } from '../../../src/projections/work-queue/reservations.ts';
+import { RESERVATIONS } from '../../../src/projections/work-queue/scheduling/reservation-table.ts';
+import { RESERVATION_MS } from '../../../src/projections/work-queue/scheduling/reservations.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const capacity = { gpus: 8, cpu_milli: 64_000, memory_mib: 0 };

@@ -1,6 +1,6 @@
 /** A temporary exclusion ends on time, and ends nothing else. */
 import { expect, test } from 'vitest';
-import { EXCLUSION_MS } from '../../../src/projections/work-queue/temporary-exclusions.ts';
+import { EXCLUSION_MS } from '../../../src/projections/work-queue/scheduling/temporary-exclusions.ts';
 import { FleetWorld } from '../../support/projections/fleet-world.ts';
 
 const ITEM = { work_id: 'w' };

@@ -1,7 +1,7 @@
 /** Every status against everything that can be said of an item: what it becomes, or why not. */
 import { describe, expect, test } from 'vitest';
-import type { RefusalCode } from '../../../src/projections/machine/outcome.ts';
-import type { Status } from '../../../src/projections/work-queue/work-table.ts';
+import type { RefusalCode } from '../../../src/projections/state-machine/outcome.ts';
+import type { Status } from '../../../src/projections/work-queue/items/work-table.ts';
 import { DAWN } from '../../support/projections/world.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

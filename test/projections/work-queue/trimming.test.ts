@@ -3,8 +3,8 @@ import {
   ENDED_BYTES_MAX,
   ENDED_KEPT_MS,
   ENDED_MAX,
-} from '../../../src/projections/work-queue/retention.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+} from '../../../src/projections/work-queue/items/retention.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 const end = (world: QueueWorld, work_id: string) =>

@@ -2,13 +2,13 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
-} from '../../../src/projections/machine/snapshot.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+} from '../../../src/projections/state-machine/snapshot.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { limited } from '../limited.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 

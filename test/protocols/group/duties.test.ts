@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { Machine } from '../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import {
   type Due,
   DUTIES_MAX,
   type Duty,
   NOTHING_DUE,
-} from '../../../src/projections/machine/projection.ts';
+} from '../../../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { Duties } from '../../../src/protocols/group/duties.ts';
 import { turns, VirtualClock } from '../../support/virtual-clock.ts';

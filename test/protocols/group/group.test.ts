@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import {
   decodeOutcomePage,
   encodeOutcomePage,
@@ -7,11 +7,11 @@ import {
 } from '../../../src/log/format/outcome-page.ts';
 import { packr } from '../../../src/log/format/command.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
-import { UpgradeRequiredError } from '../../../src/projections/machine/machine.ts';
-import { KEY_WINDOW_MS } from '../../../src/projections/machine/sessions.ts';
+import { UpgradeRequiredError } from '../../../src/projections/state-machine/state-machine.ts';
+import { KEY_WINDOW_MS } from '../../../src/projections/state-machine/sessions.ts';
 import { hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
 import { CLAIM_FILTER } from '../../../src/projections/placement/claim-filter.ts';
-import { WORK } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import { OutcomeDivergenceError } from '../../../src/protocols/group/replayed-pages.ts';
 import { until } from '../../support/condition.ts';

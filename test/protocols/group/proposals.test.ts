@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { decodeEntry } from '../../../src/log/format/command.ts';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
+import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
 import { Proposer, type ProposerOptions } from '../../../src/protocols/group/proposals.ts';
 import type { Engine, ProposalResult } from '../../../src/protocols/engine.ts';
 import { isHeld } from '../../collect.ts';

@@ -5,14 +5,14 @@ import { describe, expect, test } from 'vitest';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import type { Clock } from '../../../src/base/time.ts';
 import type { Retention } from '../../../src/log/snapshots/retention.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotRoots,
-} from '../../../src/projections/machine/snapshot.ts';
+} from '../../../src/projections/state-machine/snapshot.ts';
 import { Rebuilder } from '../../../src/protocols/group/rebuild.ts';
 import { RootCheck } from '../../../src/protocols/group/root-check.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';

@@ -2,14 +2,14 @@ import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { open, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { Machine } from '../../../src/projections/machine/machine.ts';
-import { STATE_ROOTS, type StateRootRow } from '../../../src/projections/machine/rules.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { STATE_ROOTS, type StateRootRow } from '../../../src/projections/state-machine/rules.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotRoots,
-} from '../../../src/projections/machine/snapshot.ts';
+} from '../../../src/projections/state-machine/snapshot.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';

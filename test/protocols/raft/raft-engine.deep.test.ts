@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
-import { command, projection } from '../../../src/projections/machine/projection.ts';
+import { command, projection } from '../../../src/projections/state-machine/projection.ts';
 import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
 import { DivergenceError } from '../../../src/protocols/group/digest-check.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';

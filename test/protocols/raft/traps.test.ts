@@ -23,7 +23,7 @@ import { expect, test } from 'vitest';
 import { decodeEntry, encodeCommand, packr } from '../../../src/log/format/command.ts';
 import { ENVELOPE_BYTES, FRAME_HEADER_BYTES } from '../../../src/log/format/frame.ts';
 import type { Clock } from '../../../src/base/time.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { until } from '../../support/condition.ts';
 import { framesOf, MAIN } from '../../support/log/fixtures.ts';

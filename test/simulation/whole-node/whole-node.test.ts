@@ -1,6 +1,6 @@
 /** Whole nodes under seeded faults: every law holds, everything gets well again, and what is planted is found. */
 import { expect, test } from 'vitest';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { Figures } from '../../support/simulation/story.ts';
 import { drawPlan, TIMED } from '../../support/simulation/whole-node/plan.ts';
 import { PLANTED } from '../../support/simulation/whole-node/planted.ts';

@@ -1,6 +1,6 @@
 /** A world with words for work: what the tests of this folder say most. */
 import type { Claim } from '../../../src/projections/work-queue/claim-work.ts';
-import { WORK, type WorkRow } from '../../../src/projections/work-queue/work-table.ts';
+import { WORK, type WorkRow } from '../../../src/projections/work-queue/items/work-table.ts';
 import { World } from './world.ts';
 
 export class QueueWorld extends World {

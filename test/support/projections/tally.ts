@@ -2,8 +2,8 @@
  * A projection for tests: one number per name, and commands that misbehave in every way a rule can.
  */
 import { z } from 'zod';
-import { REFUSAL_CODES, refuse } from '../../../src/projections/machine/outcome.ts';
-import { command, type Decision, projection } from '../../../src/projections/machine/projection.ts';
+import { REFUSAL_CODES, refuse } from '../../../src/projections/state-machine/outcome.ts';
+import { command, type Decision, projection } from '../../../src/projections/state-machine/projection.ts';
 import type { TableDefinition } from '../../../src/projections/tables/table.ts';
 
 export interface TallyRow {

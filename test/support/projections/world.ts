@@ -4,15 +4,15 @@
  */
 import type { Entry } from '../../../src/log/format/command.ts';
 import { packr } from '../../../src/log/format/command.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
-import type { Fact, Outcome, RefusalCode } from '../../../src/projections/machine/outcome.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import type { Fact, Outcome, RefusalCode } from '../../../src/projections/state-machine/outcome.ts';
 import type {
   Moment,
   Projection,
   QueryMoment,
   ReadonlyTables,
-} from '../../../src/projections/machine/projection.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+} from '../../../src/projections/state-machine/projection.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 
 export interface WorldOptions {

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { onTestFinished } from 'vitest';
 import { Log } from '../../../src/log/log.ts';
 import type { Clock, Milliseconds } from '../../../src/base/time.ts';
-import type { Projection } from '../../../src/projections/machine/projection.ts';
+import type { Projection } from '../../../src/projections/state-machine/projection.ts';
 import { Group, type GroupOptions } from '../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../src/protocols/raft/core/input.ts';
 import { Exchange } from '../../../src/protocols/raft/exchange.ts';

@@ -4,7 +4,7 @@ import {
   KEY_WINDOW_MS,
   SESSION_IDLE_MS,
   SESSION_WINDOW,
-} from '../../../src/projections/machine/sessions.ts';
+} from '../../../src/projections/state-machine/sessions.ts';
 
 export interface Script {
   /** Proposes a command and returns the fencing token of its entry. */

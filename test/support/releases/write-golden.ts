@@ -20,16 +20,16 @@ import { type Command, decodeEntry, encodeCommand } from '../../../src/log/forma
 import { Log } from '../../../src/log/log.ts';
 import { splitFrames } from '../../../src/log/format/frame.ts';
 import type { Clock } from '../../../src/base/time.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
-import type { Outcome } from '../../../src/projections/machine/outcome.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
-import { RULES_VERSION, rulesInForce } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION, rulesInForce } from '../../../src/projections/state-machine/rules.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
   type SnapshotRoots,
-} from '../../../src/projections/machine/snapshot.ts';
+} from '../../../src/projections/state-machine/snapshot.ts';
 import { Group } from '../../../src/protocols/group/group.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../../src/base/real-clock.ts';

@@ -5,7 +5,7 @@ import { Night } from '../../../tools/dashboard/night.ts';
 import { allViews } from '../../../tools/dashboard/pictures.ts';
 import { sendReports } from '../../../tools/dashboard/reports.ts';
 import { startShiftedNode } from '../../../tools/dashboard/shifted-node.ts';
-import { browser, expectAllWell, show, visit } from '../../api/page/browser.ts';
+import { browser, expectAllWell, show, visit } from '../../dashboard/browser.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 
 const MINUTES = 30;

@@ -5,8 +5,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { buildServer } from '../../../src/api/server/server.ts';
 import type { ServedNode } from '../../../src/api/state/served-node.ts';
-import { pause } from '../../../src/client/deadlines.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { pause } from '../../../src/client/connection/deadlines.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { BOUNDS, timingOf } from '../../../src/protocols/raft/timing.ts';
 import { Chance } from '../../../test/support/simulation/raft-core/chance.ts';
 import { QUIET } from '../../../test/support/simulation/raft-core/network.ts';

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { WebSocket } from 'ws';
-import type { Environment } from '../../../src/client/environment.ts';
+import type { Environment } from '../../../src/client/connection/environment.ts';
 import type { EventLoop } from '../../../test/support/simulation/whole-node/event-loop.ts';
 
 const ONE_WAY_MS = 0.5;

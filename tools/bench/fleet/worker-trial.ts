@@ -8,8 +8,8 @@
  * All workers have the same list of addresses, with the leader first. So one node serves them all, and its death makes
  * them all reconnect at once.
  */
-import { pause } from '../../../src/client/deadlines.ts';
-import type { Environment } from '../../../src/client/environment.ts';
+import { pause } from '../../../src/client/connection/deadlines.ts';
+import type { Environment } from '../../../src/client/connection/environment.ts';
 import { Workforce } from './workforce.ts';
 
 const LOOK_MS = 20;

@@ -1,7 +1,7 @@
 /** Workers of the exported client with its defaults, a producer that keeps half of them busy, and a record of each item. */
 import type { Clock } from '../../../src/base/time.ts';
 import { type Client, connect, type WorkEvent } from '../../../src/client/client.ts';
-import type { Environment } from '../../../src/client/environment.ts';
+import type { Environment } from '../../../src/client/connection/environment.ts';
 import { seeded } from '../../../test/support/random.ts';
 
 /** An item runs for half to one and a half times this long, so most items extend their lease once. */

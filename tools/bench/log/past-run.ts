@@ -8,7 +8,7 @@
  *
  * The group takes its snapshots by the default rules, so they lie as far apart as on a node that writes at full speed.
  */
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { workStats } from '../../../src/projections/work-queue/queries.ts';
 import { OPENING } from '../load/workload.ts';
 import { openInnerNode, proposeOrThrow } from './inner-node.ts';

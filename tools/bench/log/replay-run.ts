@@ -9,7 +9,7 @@ import { readFrame } from '../../../src/log/format/frame.ts';
 import { decodeOutcomePage, firstOfPage, pageOf } from '../../../src/log/format/outcome-page.ts';
 import type { OutcomePageReader } from '../../../src/log/read/outcome-page-reader.ts';
 import { AUDIT_OPTIONS } from '../../../src/projections/history/replay.ts';
-import { Machine } from '../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { MAIN, openLog } from '../../read-log.ts';
 

@@ -1,5 +1,5 @@
 /** Prints how long claims take among 20 000 items that differ from each other: ms of CPU, for each kind of difference. */
-import { Machine } from '../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 
 const WAITING = 20_000;

@@ -6,11 +6,11 @@
  * `tools/demo/trace.ts` describes the files. Each machine counts its resources as the client's worker does.
  */
 import { Command } from 'commander';
-import { Capacity } from '../../../src/client/capacity.ts';
+import { Capacity } from '../../../src/client/worker/capacity.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../../../src/projections/placement/claim-filter.ts';
 import { type Claim, hasClaimableWork } from '../../../src/projections/work-queue/claim-work.ts';
-import { RESERVATIONS } from '../../../src/projections/work-queue/reservation-table.ts';
-import { canClaim, claimerOf } from '../../../src/projections/work-queue/shape.ts';
+import { RESERVATIONS } from '../../../src/projections/work-queue/scheduling/reservation-table.ts';
+import { canClaim, claimerOf } from '../../../src/projections/work-queue/items/shape.ts';
 import { QueueWorld } from '../../../test/support/projections/queue-world.ts';
 import { DAWN } from '../../../test/support/projections/world.ts';
 import { PRIORITIES } from '../../demo/feeder.ts';

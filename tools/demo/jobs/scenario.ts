@@ -10,7 +10,7 @@
  * ```
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { seeded } from '../../../test/support/random.ts';
 import { Screen } from '../screen.ts';
 import { claimLines } from '../summary.ts';

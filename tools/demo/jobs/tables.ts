@@ -2,14 +2,14 @@
  * The DC-manager map and all tables of jobs: as a running node answers them, and as a replay of a stopped node's directory
  * comes to them. Both have the same form, so they can be compared row by row.
  */
-import { openDirectory } from '../../../src/cli/log/offline.ts';
+import { openDirectory } from '../../../src/cli/log/sources/offline.ts';
 import type { Client, DcManager, Job, Page } from '../../../src/client/client.ts';
 import { listDcJobs, listWorkflows } from '../../../src/projections/dc-jobs/dc-job-queries.ts';
 import { replay } from '../../../src/projections/history/replay.ts';
 import { listDcManagers, listGates, listJobs } from '../../../src/projections/jobs/job-queries.ts';
-import type { Moment, ReadonlyTables } from '../../../src/projections/machine/projection.ts';
-import { RULES_VERSION } from '../../../src/projections/machine/rules.ts';
-import { NO_TERM } from '../../../src/projections/machine/term-start.ts';
+import type { Moment, ReadonlyTables } from '../../../src/projections/state-machine/projection.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
+import { NO_TERM } from '../../../src/projections/state-machine/term-start.ts';
 import { type StatsStep, statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import type { Place } from './progress.ts';
 

@@ -1,5 +1,5 @@
 /** Sends items in batches that fit into a command. */
-import { BATCH_MAX } from '../../../projections/work-queue/work-item.ts';
+import { BATCH_MAX } from '../../../projections/work-queue/items/work-item.ts';
 import type { Service } from '../../terminal/connection.ts';
 import type { FileItem } from './items.ts';
 

@@ -12,7 +12,7 @@ import { parse } from '../../../api/validation/parse.ts';
 import { formatNumber } from '../../../base/format.ts';
 import { isContainer } from '../../../base/json.ts';
 import type { NewWork } from '../../../client/client.ts';
-import { WORK_ITEM, type WorkItem } from '../../../projections/work-queue/work-item.ts';
+import { WORK_ITEM, type WorkItem } from '../../../projections/work-queue/items/work-item.ts';
 import type { JsonObject } from '../../terminal/arguments.ts';
 import { CommandError, EXIT } from '../../terminal/exit.ts';
 import { escapeControls } from '../../terminal/text.ts';

@@ -2,7 +2,7 @@
 import { chunksOf } from '../../../base/chunks.ts';
 import { formatNumber } from '../../../base/format.ts';
 import type { WorkItem } from '../../../client/client.ts';
-import type { WaitedItem } from '../../../client/work-wait.ts';
+import type { WaitedItem } from '../../../client/calls/work-wait.ts';
 import { DEPENDENTS_MAX } from '../../../projections/work-queue/dependencies.ts';
 import type { Service } from '../../terminal/connection.ts';
 import { batchesOf, sendBatch } from './batches.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../../src/client/client.ts';
-import { BATCH_MAX } from '../../../../src/projections/work-queue/work-item.ts';
+import { BATCH_MAX } from '../../../../src/projections/work-queue/items/work-item.ts';
 import { temporaryDirectory } from '../../log/written-directory.ts';
 import { listening, PROGRAM, start } from '../../started-node.ts';
 

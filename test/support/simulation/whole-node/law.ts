@@ -5,7 +5,7 @@
 import type { EntryJson } from '../../../../src/api/wire/entry.ts';
 import type { Command, Entry } from '../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
-import type { Outcome } from '../../../../src/projections/machine/outcome.ts';
+import type { Outcome } from '../../../../src/projections/state-machine/outcome.ts';
 import type { ProposalResponse } from '../../../../src/protocols/group/proposal-response.ts';
 import type { Group } from '../../../../src/protocols/group/group.ts';
 import type { Trace } from '../../../../src/protocols/raft/core/input.ts';

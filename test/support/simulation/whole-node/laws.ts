@@ -1,6 +1,6 @@
 /** All laws together: each moment is told to those that watch for it, and what they find broken is collected. */
 import { decodeEntry } from '../../../../src/log/format/command.ts';
-import type { Outcome } from '../../../../src/projections/machine/outcome.ts';
+import type { Outcome } from '../../../../src/projections/state-machine/outcome.ts';
 import { unpack } from '../../../../src/log/format/message-pack.ts';
 import type { Violation } from '../raft-core/laws.ts';
 import type { Applied, Law, LawMaker, Observed } from './law.ts';

@@ -1,11 +1,11 @@
 /**
  * Membership in a simulated world: whole nodes that report, gossip and log what they find, and agents without a log. It is put
- * together as `src/node/services/fleet.ts` and `src/cli/worker/heartbeat-loop.ts` do it.
+ * together as `src/node/services/fleet.ts` and `src/worker/heartbeat-loop.ts` do it.
  */
 import { withoutSuspicions } from '../../suspicions.ts';
 import assert from 'node:assert/strict';
 import type { MembershipMode } from '../../../../src/config/membership.ts';
-import { RULES_VERSION, rulesInForce } from '../../../../src/projections/machine/rules.ts';
+import { RULES_VERSION, rulesInForce } from '../../../../src/projections/state-machine/rules.ts';
 import { NODES } from '../../../../src/projections/nodes/node-table.ts';
 import { type NodeFacts, REGISTRATION } from '../../../../src/projections/nodes/nodes.ts';
 import type { Group } from '../../../../src/protocols/group/group.ts';

@@ -7,7 +7,7 @@ import type { ConsensusConfig } from '../../../../src/config/consensus.ts';
 import { Log } from '../../../../src/log/log.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
 import type { Retention } from '../../../../src/log/snapshots/retention.ts';
-import type { Projection } from '../../../../src/projections/machine/projection.ts';
+import type { Projection } from '../../../../src/projections/state-machine/projection.ts';
 import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import { Group } from '../../../../src/protocols/group/group.ts';
 import { NodeMemory } from '../../../../src/protocols/group/node-memory.ts';

@@ -7,8 +7,8 @@ import type {
   CommandRule,
   Projection,
   RuleContext,
-} from '../../../../src/projections/machine/projection.ts';
-import { KEYS } from '../../../../src/projections/machine/sessions.ts';
+} from '../../../../src/projections/state-machine/projection.ts';
+import { KEYS } from '../../../../src/projections/state-machine/sessions.ts';
 import { readStamp } from '../../../../src/log/format/frame.ts';
 import { History } from '../../../../src/protocols/group/history.ts';
 import type { Store, StoreBatch } from '../../../../src/log/store/store.ts';

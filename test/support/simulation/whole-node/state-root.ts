@@ -1,6 +1,6 @@
 /** The tables of a machine as one text: the roots a snapshot of them would have. */
-import type { Machine } from '../../../../src/projections/machine/machine.ts';
-import { cutSnapshot, encodeSnapshot } from '../../../../src/projections/machine/snapshot.ts';
+import type { Machine } from '../../../../src/projections/state-machine/state-machine.ts';
+import { cutSnapshot, encodeSnapshot } from '../../../../src/projections/state-machine/snapshot.ts';
 
 const NOBODY = {
   group: '',

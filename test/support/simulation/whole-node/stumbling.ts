@@ -8,7 +8,7 @@ import {
   type FoldsOf,
   projection,
   type Projection,
-} from '../../../../src/projections/machine/projection.ts';
+} from '../../../../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import type { TableDefinition } from '../../../../src/projections/tables/table.ts';
 import type { Chance } from '../raft-core/chance.ts';

@@ -1,5 +1,5 @@
 /** Puts the newest rules in force from the time that the plan names, and tries again until a leader has applied them. */
-import { RULES_VERSION, rulesInForce } from '../../../../src/projections/machine/rules.ts';
+import { RULES_VERSION, rulesInForce } from '../../../../src/projections/state-machine/rules.ts';
 import type { SimulatedNode } from './node.ts';
 import type { World } from './world.ts';
 

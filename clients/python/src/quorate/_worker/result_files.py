@@ -1,4 +1,4 @@
-"""Stores finished results in a directory, in the format of `src/client/result-files.ts`.
+"""Stores finished results in a directory, in the format of `src/client/worker/result-files.ts`.
 
     train-7.3f9c…e1.result.json       the id, and 128 bits of the SHA-256 of the content
     {"format":1,"work_id":"train-7","token":42,"added_at":…,"claimed_at":…,"history":"…","result":…}

@@ -1,6 +1,6 @@
 /** I3: a machine that is told the log from its first entry on becomes what the live ones are. */
 import { decodeEntry } from '../../../../../src/log/format/command.ts';
-import { Machine } from '../../../../../src/projections/machine/machine.ts';
+import { Machine } from '../../../../../src/projections/state-machine/state-machine.ts';
 import { stateRoot } from '../state-root.ts';
 import type { Law, Observed } from '../law.ts';
 import { MAIN } from '../node.ts';

@@ -1,0 +1,38 @@
+/**
+ * Records the last claim on an item if that claim expired, so that its holder can still complete the item late. The
+ * record is removed when the item is claimed again, completed, cancelled or removed.
+ */
+import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
+import type { TableDefinition } from '../../tables/table.ts';
+import type { WorkRow } from '../items/work-table.ts';
+
+const SINCE = 3;
+
+export type LapsedClaim = Pick<
+  WorkRow,
+  'work_id' | 'claimed_by' | 'token' | 'claimed_at' | 'started_at'
+>;
+
+/** Has at most one row per item. */
+export const LAPSED_CLAIMS: TableDefinition<LapsedClaim> = {
+  name: 'lapsed_claims',
+  key: (row) => row.work_id,
+  columns: ['work_id', 'claimed_by', 'token', 'claimed_at', 'started_at'],
+  since: SINCE,
+};
+
+/** Records the claim of a held item that is about to expire, unless the expiry cancels the item. */
+export function recordLapse(tables: WritableTables, row: WorkRow, { rules }: Moment): void {
+  if (rules < SINCE || row.directive === 'cancel') return;
+  const { work_id, claimed_by, token, claimed_at, started_at } = row;
+  tables.of(LAPSED_CLAIMS).put({ work_id, claimed_by, token, claimed_at, started_at });
+}
+
+export function forgetLapse(tables: WritableTables, work_id: string): void {
+  const lapsed = tables.of(LAPSED_CLAIMS);
+  if (lapsed.has(work_id)) lapsed.remove(work_id);
+}
+
+export function lapsedClaimOf(tables: ReadonlyTables, work_id: string): LapsedClaim | undefined {
+  return tables.of(LAPSED_CLAIMS).get(work_id);
+}
