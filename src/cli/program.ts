@@ -64,7 +64,10 @@ Exit codes:
   78  wrong configuration`;
 
 async function openDirectory(directory: string, group: string): Promise<OpenedDirectory> {
-  return (await import('./log/sources/directory-service.ts')).DirectoryService.open(directory, group);
+  return (await import('./log/sources/directory-service.ts')).DirectoryService.open(
+    directory,
+    group,
+  );
 }
 
 /** Runs the command line `words`, and returns the exit code. */

@@ -242,7 +242,12 @@ export function connect(urls: string | readonly string[], options?: ConnectOptio
 export { type ErrorCode, QuorateError } from './connection/errors.ts';
 export type { ListOptions, ReadOptions, WriteOptions } from './calls/calls.ts';
 export type { Call, CallOptions, Reply } from './connection/requests.ts';
-export { type WorkContext, type WorkEvent, WorkFailure, type WorkHandler } from './worker/reporting.ts';
+export {
+  type WorkContext,
+  type WorkEvent,
+  WorkFailure,
+  type WorkHandler,
+} from './worker/reporting.ts';
 export { WorkStopped } from './worker/lease.ts';
 export type { WorkFilter } from './worker/capacity.ts';
 export type { LogsQuery, OutputQuery, WorkOutput } from './calls/output-calls.ts';

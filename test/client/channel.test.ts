@@ -3,7 +3,11 @@ import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Client, connect } from '../../src/client/client.ts';
-import { type Environment, realEnvironment, type Socket } from '../../src/client/connection/environment.ts';
+import {
+  type Environment,
+  realEnvironment,
+  type Socket,
+} from '../../src/client/connection/environment.ts';
 import { realClock } from '../../src/base/real-clock.ts';
 import { until } from '../support/api/running-node.ts';
 import {

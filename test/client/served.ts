@@ -7,7 +7,11 @@ import type {
   WorkHandler,
   WorkOptions,
 } from '../../src/client/client.ts';
-import { type Environment, realEnvironment, type Socket } from '../../src/client/connection/environment.ts';
+import {
+  type Environment,
+  realEnvironment,
+  type Socket,
+} from '../../src/client/connection/environment.ts';
 import type { Entry } from '../../src/log/format/command.ts';
 import type { Clock } from '../../src/base/time.ts';
 import { realClock } from '../../src/base/real-clock.ts';

@@ -1,7 +1,11 @@
 /** A worker uses one websocket for its requests and its subscription. */
 import { expect, test } from 'vitest';
 import { connect, type WorkHandler } from '../../src/client/client.ts';
-import { type Environment, realEnvironment, type Socket } from '../../src/client/connection/environment.ts';
+import {
+  type Environment,
+  realEnvironment,
+  type Socket,
+} from '../../src/client/connection/environment.ts';
 import { Asking } from '../api/ask.ts';
 import { until } from '../support/api/running-node.ts';
 import {

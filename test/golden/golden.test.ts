@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { decodeEntry } from '../../src/log/format/command.ts';
 import { readFrame } from '../../src/log/format/frame.ts';
 import { Log } from '../../src/log/log.ts';
-import { Machine } from '../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { restoreSnapshot } from '../../src/projections/state-machine/snapshot.ts';
 import { Group } from '../../src/protocols/group/group.ts';
@@ -64,7 +64,7 @@ function wholeFrames(bytes: Buffer): Buffer[] {
 }
 
 /** What a machine stands for, of what the build of then knew: later ones know more projections. */
-function standing(machine: Machine, { roots, rows }: Expected): unknown {
+function standing(machine: StateMachine, { roots, rows }: Expected): unknown {
   const now = rootsOf(machine);
   const sizes = new Map(
     machine.allTables().map(({ definition, size }) => [definition.name, size] as const),
@@ -146,7 +146,7 @@ function goldenSuite(name: string, find: () => Promise<string>): void {
     });
 
     test('I3: every entry is decided as it was decided then, byte for byte', () => {
-      const machine = new Machine({ projections: MAIN_PROJECTIONS });
+      const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
       for (const [place, frame] of golden.frames.entries()) {
         const { entry, outcomeBytes } = machine.apply(decodeEntry(frame));
         if (!golden.outcomes[place]!.equals(outcomeBytes))
@@ -156,7 +156,7 @@ function goldenSuite(name: string, find: () => Promise<string>): void {
     });
 
     test('I3: its recorded outcomes fold to the same state', () => {
-      const machine = new Machine({ projections: MAIN_PROJECTIONS });
+      const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
       for (const [place, frame] of golden.frames.entries())
         machine.applyRecorded(decodeEntry(frame), golden.outcomes[place]!);
       expect(standing(machine, golden.expected)).toEqual(stated(golden.expected));
@@ -164,7 +164,7 @@ function goldenSuite(name: string, find: () => Promise<string>): void {
 
     test('I3: its snapshot restores, and what came after is decided as it was', async () => {
       const { snapshot, frames, outcomes, expected } = golden;
-      const machine = new Machine({ projections: MAIN_PROJECTIONS });
+      const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
       const { manifest, sealed } = await restoreSnapshot(machine, once(snapshot));
       expect({ index: manifest.position.index, ...sealed }).toEqual(expected.snapshot);
       expect(rootsOf(machine).roots).toMatchObject(expected.snapshot.roots);
@@ -177,7 +177,7 @@ function goldenSuite(name: string, find: () => Promise<string>): void {
     });
 
     test('the state roots agreed in it are those of a replay', () => {
-      const machine = new Machine({ projections: MAIN_PROJECTIONS });
+      const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
       const { rules_version, snapshot } = golden.expected;
       const { index, digest, roots } = snapshot;
       const agreed = golden.frames

@@ -7,7 +7,7 @@
  */
 import * as fc from 'fast-check';
 import { z } from 'zod';
-import type { Machine } from '../../src/projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../src/projections/state-machine/state-machine.ts';
 import type { Projection } from '../../src/projections/state-machine/projection.ts';
 
 /** The part of JSON Schema that command schemas are made of. */
@@ -116,7 +116,7 @@ interface Grant {
 }
 
 /** The same command with the tokens, and owners, of the rows that it names, so that it is not stale. */
-export function aimedAt(machine: Machine, { type, data }: AnyCommand): AnyCommand {
+export function aimedAt(machine: StateMachine, { type, data }: AnyCommand): AnyCommand {
   const grants = machine
     .allTables()
     .filter(({ definition }) => (definition.columns as readonly string[]).includes('token'))

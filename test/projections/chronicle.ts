@@ -10,7 +10,10 @@ import {
   packr,
 } from '../../src/log/format/command.ts';
 import { stampFrame } from '../../src/log/format/frame.ts';
-import { Machine, type MachineOptions } from '../../src/projections/state-machine/state-machine.ts';
+import {
+  StateMachine,
+  type StateMachineOptions,
+} from '../../src/projections/state-machine/state-machine.ts';
 import type { Outcome } from '../../src/projections/state-machine/outcome.ts';
 import {
   cutSnapshot,
@@ -25,14 +28,14 @@ import { START } from './timeline.ts';
 type Extras = Partial<Pick<Command, 'once' | 'actor' | 'if_index'>>;
 
 export class Chronicle {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly frames: Buffer[] = [];
   readonly outcomeBytes: Uint8Array[] = [];
   at = START;
   term = 1;
 
-  constructor(options: MachineOptions) {
-    this.machine = new Machine(options);
+  constructor(options: StateMachineOptions) {
+    this.machine = new StateMachine(options);
   }
 
   /** Proposes what an intent comes to now. */
@@ -93,8 +96,11 @@ export async function* inPieces(bytes: Buffer, size = 1_000): AsyncGenerator<Buf
     yield bytes.subarray(offset, offset + size);
 }
 
-export async function restoredFrom(bytes: Buffer, options: MachineOptions): Promise<Machine> {
-  const machine = new Machine(options);
+export async function restoredFrom(
+  bytes: Buffer,
+  options: StateMachineOptions,
+): Promise<StateMachine> {
+  const machine = new StateMachine(options);
   await restoreSnapshot(machine, inPieces(bytes));
   return machine;
 }
@@ -103,7 +109,7 @@ export async function restoredFrom(bytes: Buffer, options: MachineOptions): Prom
  * All that a machine knows: its whole state as bytes, and what is derived from the rows: indexes in their
  * order, counters by label. Equal for equal machines, whatever way they came there.
  */
-export function knowledgeOf(machine: Machine): unknown {
+export function knowledgeOf(machine: StateMachine): unknown {
   const { bytes, roots } = encoded(cutSnapshot(machine));
   const derived = machine.allTables().map((table) => {
     const { name, indexes = {}, counters = {} } = table.definition;

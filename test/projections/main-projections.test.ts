@@ -4,7 +4,7 @@
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Machine } from '../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../src/projections/state-machine/state-machine.ts';
 import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import {
@@ -96,7 +96,7 @@ const asides: Readonly<Record<Step['aside'], (time: Timeline, step: Step) => voi
 };
 
 /** Fields that came with a later rules version are refused until that is in force. */
-function isTaken(machine: Machine, { type, data }: AnyCommand): boolean {
+function isTaken(machine: StateMachine, { type, data }: AnyCommand): boolean {
   return machine.command(type)?.schema.safeParse(data).success !== false;
 }
 
@@ -126,9 +126,9 @@ const IDENTITY = {
   configuration: { voters: [{ id: 'n1', store: 's1', addresses: [] }], outgoing: [], learners: [] },
 };
 
-async function restoredFrom(machine: Machine): Promise<Machine> {
+async function restoredFrom(machine: StateMachine): Promise<StateMachine> {
   const pieces = [...encodeSnapshot(cutSnapshot(machine), IDENTITY)];
-  const restored = new Machine(OPTIONS);
+  const restored = new StateMachine(OPTIONS);
   async function* source(): AsyncGenerator<Uint8Array> {
     yield* pieces;
   }

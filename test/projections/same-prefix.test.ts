@@ -1,7 +1,10 @@
 /** I3: the same prefix gives the same outcomes and the same tables, whichever way a machine came by it. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Machine, type MachineOptions } from '../../src/projections/state-machine/state-machine.ts';
+import {
+  StateMachine,
+  type StateMachineOptions,
+} from '../../src/projections/state-machine/state-machine.ts';
 import type { Outcome } from '../../src/projections/state-machine/outcome.ts';
 import { rootsAt } from '../../src/projections/state-machine/past-roots.ts';
 import type { Due } from '../../src/projections/state-machine/projection.ts';
@@ -14,7 +17,7 @@ import { expectDerivedFromRows } from './timeline.ts';
 import { runs } from '../property-runs.ts';
 
 /** The rules version is raised on the way; a machine that knew no more than it would stop there. */
-const OPTIONS: MachineOptions = { projections: MAIN_PROJECTIONS, rules: 10 };
+const OPTIONS: StateMachineOptions = { projections: MAIN_PROJECTIONS, rules: 10 };
 
 /** How many commands a restored machine must decide as the live one does. */
 const NEXT_COMMANDS = 1_000;
@@ -49,7 +52,7 @@ function liveThrough(chronicle: Chronicle, lived: readonly Step[]): readonly Out
 }
 
 /** Decides the entries from `from` on again, and compares every outcome with the recorded one. */
-function decideAgain(machine: Machine, chronicle: Chronicle, from = 1): void {
+function decideAgain(machine: StateMachine, chronicle: Chronicle, from = 1): void {
   for (let index = from; index <= chronicle.frames.length; index++) {
     const { outcomeBytes } = machine.apply(chronicle.entry(index));
     const recorded = chronicle.outcomeBytes[index - 1]!;
@@ -66,7 +69,7 @@ function rootsOf(hashing: ReturnType<typeof rootsAt>): unknown {
   return undefined;
 }
 
-function foldRecorded(machine: Machine, chronicle: Chronicle, from = 1): void {
+function foldRecorded(machine: StateMachine, chronicle: Chronicle, from = 1): void {
   for (let index = from; index <= chronicle.frames.length; index++)
     machine.applyRecorded(chronicle.entry(index), chronicle.outcomeBytes[index - 1]!);
 }
@@ -130,11 +133,11 @@ describe('I3: same prefix, same outcomes, same tables', () => {
         expectDerivedFromRows(chronicle.machine);
         expect(chronicle.machine.position.faults, 'no rule is at fault').toBe(0);
 
-        const replayed = new Machine(OPTIONS);
+        const replayed = new StateMachine(OPTIONS);
         decideAgain(replayed, chronicle);
         expect(knowledgeOf(replayed)).toEqual(knowledge);
 
-        const folded = new Machine(OPTIONS);
+        const folded = new StateMachine(OPTIONS);
         foldRecorded(folded, chronicle);
         expect(knowledgeOf(folded)).toEqual(knowledge);
 

@@ -4,7 +4,10 @@
  */
 import { expect } from 'vitest';
 import type { Entry } from '../../src/log/format/command.ts';
-import { Machine, type MachineOptions } from '../../src/projections/state-machine/state-machine.ts';
+import {
+  StateMachine,
+  type StateMachineOptions,
+} from '../../src/projections/state-machine/state-machine.ts';
 import { compareKeys, type IndexKey } from '../../src/projections/tables/ordered-index.ts';
 import type { Fact, Outcome } from '../../src/projections/state-machine/outcome.ts';
 import type { IndexDefinition } from '../../src/projections/tables/row-index.ts';
@@ -16,16 +19,16 @@ export const START = 1_700_000_000_000;
 type Extras = Partial<Pick<Entry, 'once' | 'actor' | 'if_index'>>;
 
 export class Timeline {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly entries: Entry[] = [];
   readonly outcomeBytes: Uint8Array[] = [];
-  readonly #options: MachineOptions;
+  readonly #options: StateMachineOptions;
   at = START;
   term = 1;
 
-  constructor(options: MachineOptions) {
+  constructor(options: StateMachineOptions) {
     this.#options = options;
-    this.machine = new Machine(options);
+    this.machine = new StateMachine(options);
   }
 
   /** Lets log time go by. */
@@ -59,15 +62,15 @@ export class Timeline {
   }
 
   /** A machine that decides the same entries again. */
-  replayed(): Machine {
-    const machine = new Machine(this.#options);
+  replayed(): StateMachine {
+    const machine = new StateMachine(this.#options);
     for (const entry of this.entries) machine.apply(entry);
     return machine;
   }
 
   /** A machine that folds the recorded outcomes. */
-  folded(): Machine {
-    const machine = new Machine(this.#options);
+  folded(): StateMachine {
+    const machine = new StateMachine(this.#options);
     for (const [place, entry] of this.entries.entries())
       machine.applyRecorded(entry, this.outcomeBytes[place]!);
     return machine;
@@ -86,7 +89,7 @@ export function tokenOf(outcome: Outcome): number {
 }
 
 /** Everything a machine knows: digest, position, and all rows in the order of their keys. */
-export function stateOf(machine: Machine): unknown {
+export function stateOf(machine: StateMachine): unknown {
   const rows = machine
     .allTables()
     .map((table) => [table.definition.name, [...table.rows()].sort(byKeyOf(table))]);
@@ -100,7 +103,7 @@ function byKeyOf({
 }
 
 /** Fails unless every index and counter says what a recount of the rows says. */
-export function expectDerivedFromRows(machine: Machine): void {
+export function expectDerivedFromRows(machine: StateMachine): void {
   for (const table of machine.allTables()) {
     const rows = [...table.rows()];
     for (const name of Object.keys(indexesOf(table)))

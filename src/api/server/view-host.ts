@@ -14,7 +14,7 @@ import {
   kindOf,
 } from '../../projections/history/difference.ts';
 import { PastView } from '../../projections/history/past-view.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import { SnapshotRestorer } from '../../projections/state-machine/snapshot.ts';
 import { projectionsOf } from '../../projections/registry.ts';
 import type { UndoLimits } from '../../projections/tables/undo-ring.ts';
@@ -170,7 +170,7 @@ export function localView(host: ViewHost): ViewPort {
  */
 function contextOf(
   { now, node: { nodeId, leader, members }, machine: ofToken }: ViewRequest,
-  machine: Machine,
+  machine: StateMachine,
   read: (index: number) => AsyncIterable<readonly StoredEntry[]>,
 ): RequestContext {
   const group = {

@@ -25,7 +25,10 @@ import { QUEUES, type QueueRow } from '../../projections/work-queue/items/queues
 import { ClaimSearch } from '../../projections/work-queue/scheduling/claim-search.ts';
 import { FirstFitTree } from '../../projections/work-queue/items/first-fit.ts';
 import { BY_ARRIVAL, type ItemTree } from '../../projections/work-queue/items/pending-items.ts';
-import { type Reservation, RESERVATIONS } from '../../projections/work-queue/scheduling/reservation-table.ts';
+import {
+  type Reservation,
+  RESERVATIONS,
+} from '../../projections/work-queue/scheduling/reservation-table.ts';
 import type { Claimer } from '../../projections/work-queue/items/shape.ts';
 import { WORK, type WorkRow } from '../../projections/work-queue/items/work-table.ts';
 import type { WaitingClaim } from '../../projections/why/machine-verdicts.ts';

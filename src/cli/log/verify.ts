@@ -9,7 +9,11 @@ import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog } from './sources/open-log.ts';
 import { REPAIR_ADVICE, formatFindings } from './findings.ts';
 import type { LogSource } from './sources/source.ts';
-import { type CheckpointResult, prepareAudit, type VerifyOptions } from './proofs/verify-checkpoint.ts';
+import {
+  type CheckpointResult,
+  prepareAudit,
+  type VerifyOptions,
+} from './proofs/verify-checkpoint.ts';
 
 export async function logVerify(invocation: Invocation, options: VerifyOptions): Promise<Report> {
   if ((options.checkpoint ?? options.keys) === undefined)

@@ -17,7 +17,12 @@ import type { WorkEvent } from './reporting.ts';
 import { isTransientError } from '../connection/retry-policy.ts';
 import { type Message, readMessages, type StreamAddress } from '../connection/stream.ts';
 import { connectionEndedError } from '../events/subscription.ts';
-import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from '../connection/transport.ts';
+import {
+  type Attempt,
+  jsonOverHttp,
+  type Transport,
+  type TransportOptions,
+} from '../connection/transport.ts';
 
 interface WorkerChannelOptions extends TransportOptions {
   readonly addresses: Addresses;

@@ -1,6 +1,11 @@
 /** Finds the assignments that are still on a node that died or left, because no node could take them or too many had to move. */
 import { NODES, type NodeRow } from '../nodes/node-table.ts';
-import { type Due, type Moment, NOTHING_DUE, type ReadonlyTables } from '../state-machine/projection.ts';
+import {
+  type Due,
+  type Moment,
+  NOTHING_DUE,
+  type ReadonlyTables,
+} from '../state-machine/projection.ts';
 import { ASSIGNMENTS } from './assignment-table.ts';
 import { hasEligibleNode } from './next-node.ts';
 

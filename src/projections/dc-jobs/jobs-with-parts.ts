@@ -2,7 +2,12 @@
 import { jobs } from '../jobs/jobs.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import type { CommandRule, Decision, Projection, RuleContext } from '../state-machine/projection.ts';
+import type {
+  CommandRule,
+  Decision,
+  Projection,
+  RuleContext,
+} from '../state-machine/projection.ts';
 import { checkConfirmed } from './confirmations.ts';
 import type { DcJobKey } from './dc-job-table.ts';
 import { isStopped, stopParts } from './parts.ts';

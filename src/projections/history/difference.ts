@@ -2,7 +2,7 @@
  * Compares two states of a group, row by row. Rows are immutable, so a state is captured as references to its rows, and
  * the two states may come from different snapshots.
  */
-import type { Machine } from '../state-machine/state-machine.ts';
+import type { StateMachine } from '../state-machine/state-machine.ts';
 import { unpackRow } from '../tables/row-store.ts';
 import type { TableDefinition } from '../tables/table.ts';
 
@@ -67,7 +67,7 @@ export interface RowChange {
   readonly after: Row | null;
 }
 
-export function captureState(machine: Machine): CapturedState {
+export function captureState(machine: StateMachine): CapturedState {
   const tables = machine.allTables();
   return COMPARED_TABLES.flatMap((name) =>
     tables.filter(({ definition }) => definition.name === name),

@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import { Deque } from '../../base/deque.ts';
 import type { Entry } from '../../log/format/command.ts';
 import { GENESIS_DIGEST, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
-import { Machine, type Position } from '../state-machine/state-machine.ts';
+import { StateMachine, type Position } from '../state-machine/state-machine.ts';
 import type { Projection } from '../state-machine/projection.ts';
 import { type ReplacedRow, undoBytesOf, type UndoLimits } from '../tables/undo-ring.ts';
 import { AUDIT_OPTIONS } from './replay.ts';
@@ -29,14 +29,14 @@ const STEP_BYTES = 200;
 const NO_OUTCOME = new Uint8Array();
 
 export class PastView {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly #limits: UndoLimits;
   readonly #steps = new Deque<Step>();
   #bytes = 0;
 
   /** Creates an empty view. A snapshot may be restored into `machine` before the first entry is folded. */
   constructor(projections: readonly Projection[], limits: UndoLimits) {
-    this.machine = new Machine({ projections, ...AUDIT_OPTIONS });
+    this.machine = new StateMachine({ projections, ...AUDIT_OPTIONS });
     this.#limits = limits;
   }
 

@@ -3,7 +3,7 @@ import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 import { decodeEntry } from '../../log/format/command.ts';
 import { leafOf } from '../../log/proofs/entry-proof.ts';
 import type { Tree } from '../../log/proofs/tree.ts';
-import { Machine } from '../state-machine/state-machine.ts';
+import { StateMachine } from '../state-machine/state-machine.ts';
 import { restoreSnapshot } from '../state-machine/snapshot.ts';
 import type { AuditSource, Progress } from './audit-source.ts';
 import { AUDIT_OPTIONS } from './replay.ts';
@@ -42,19 +42,19 @@ async function rehashByReplay(
 async function machineBefore(
   { projections, snapshots }: AuditSource,
   index: number,
-): Promise<Machine> {
+): Promise<StateMachine> {
   for (const snapshot of snapshots.filter((each) => each.index < index).toReversed()) {
-    const machine = new Machine({ projections, ...AUDIT_OPTIONS });
+    const machine = new StateMachine({ projections, ...AUDIT_OPTIONS });
     const isIntact = await restoreSnapshot(machine, snapshot.content()).then(
       () => true,
       () => false,
     );
     if (isIntact) return machine;
   }
-  return new Machine({ projections, ...AUDIT_OPTIONS });
+  return new StateMachine({ projections, ...AUDIT_OPTIONS });
 }
 
-function outcomeOf(machine: Machine, { frame, outcome }: AuditEntry): Uint8Array {
+function outcomeOf(machine: StateMachine, { frame, outcome }: AuditEntry): Uint8Array {
   const entry = decodeEntry(frame);
   if (outcome === undefined) return machine.apply(entry).outcomeBytes;
   machine.applyRecorded(entry, outcome);

@@ -12,7 +12,11 @@
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import { NO_MEMBERS } from '../../log/format/members.ts';
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
-import { type AppliedEntry, Machine, type MachineOptions } from '../state-machine/state-machine.ts';
+import {
+  type AppliedEntry,
+  StateMachine,
+  type StateMachineOptions,
+} from '../state-machine/state-machine.ts';
 import { decodeOutcome } from '../state-machine/stored-outcome.ts';
 import type { Outcome } from '../state-machine/outcome.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
@@ -67,7 +71,7 @@ export interface ReplayResult {
 }
 
 /** Returns the digest and the root of each projection, as a snapshot of the current state would record them. */
-export function stateRoots(machine: Machine): SnapshotRoots {
+export function stateRoots(machine: StateMachine): SnapshotRoots {
   const nobody = { group: '', incarnation: 0, configuration: NO_MEMBERS };
   const encoding = encodeSnapshot(cutSnapshot(machine), nobody);
   let step = encoding.next();
@@ -79,7 +83,7 @@ export function stateRoots(machine: Machine): SnapshotRoots {
  * State machine options for audits. An audit reads each entry once and never goes back, so only the open entry needs
  * undo records.
  */
-export const AUDIT_OPTIONS: Pick<MachineOptions, 'undo' | 'keepsPages'> = {
+export const AUDIT_OPTIONS: Pick<StateMachineOptions, 'undo' | 'keepsPages'> = {
   undo: { entries: 0, bytes: 0 },
   keepsPages: false,
 };
@@ -91,8 +95,8 @@ export const AUDIT_OPTIONS: Pick<MachineOptions, 'undo' | 'keepsPages'> = {
 async function machineAt(
   { projections }: AuditSource,
   snapshot: AuditSnapshot | undefined,
-): Promise<Machine> {
-  const machine = new Machine({ projections, ...AUDIT_OPTIONS });
+): Promise<StateMachine> {
+  const machine = new StateMachine({ projections, ...AUDIT_OPTIONS });
   if (snapshot !== undefined) await restoreSnapshot(machine, snapshot.content());
   return machine;
 }
@@ -108,7 +112,7 @@ export async function replay(evidence: AuditSource, options: ReplayOptions): Pro
 }
 
 class Replayer {
-  readonly #machine: Machine;
+  readonly #machine: StateMachine;
   readonly #options: ReplayOptions;
   readonly #after: number;
   readonly #checkpoints = new Map<number, SnapshotRoots>();
@@ -116,7 +120,7 @@ class Replayer {
   #decided = 0;
   #stop: ReplayStop | undefined;
 
-  constructor(machine: Machine, options: ReplayOptions) {
+  constructor(machine: StateMachine, options: ReplayOptions) {
     this.#machine = machine;
     this.#options = options;
     this.#after = machine.position.index;

@@ -10,7 +10,7 @@
  * If the log is broken, the replay resumes from the next snapshot after the break, so that all problems are found and
  * not only the first.
  */
-import { Machine } from '../state-machine/state-machine.ts';
+import { StateMachine } from '../state-machine/state-machine.ts';
 import { restoreSnapshot, type SnapshotRoots } from '../state-machine/snapshot.ts';
 import type { AgreedRoot } from './agreed-root.ts';
 import type { AuditSource, Finding, Findings, Progress, AuditSnapshot } from './audit-source.ts';
@@ -105,7 +105,7 @@ export async function verifySnapshotRoots(
   { projections }: Pick<AuditSource, 'projections'>,
   snapshot: AuditSnapshot,
 ): Promise<SnapshotRoots> {
-  const machine = new Machine({ projections, ...AUDIT_OPTIONS });
+  const machine = new StateMachine({ projections, ...AUDIT_OPTIONS });
   const { manifest, sealed } = await restoreSnapshot(machine, snapshot.content());
   if (manifest.position.index !== snapshot.index)
     throw new Error(`it holds the state at ${manifest.position.index}, not at ${snapshot.index}`);

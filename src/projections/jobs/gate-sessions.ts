@@ -9,7 +9,12 @@
  *
  * Claims of jobs that are over stay, as a record of who ran them.
  */
-import type { Moment, ReadonlyTables, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import type {
+  Moment,
+  ReadonlyTables,
+  RuleContext,
+  WritableTables,
+} from '../state-machine/projection.ts';
 import { claimKey, type ClaimKind, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { emitRelease } from './claims.ts';
 import { type GateRow, GATES, isLive } from './gate-table.ts';

@@ -1,5 +1,5 @@
 /** Computes the state roots at a recent index, by applying the undo ring to a copy of the current tables. */
-import type { Machine } from './state-machine.ts';
+import type { StateMachine } from './state-machine.ts';
 import { cutSnapshot, encodeSnapshot, type SnapshotRoots } from './snapshot.ts';
 import type { Table } from '../tables/table.ts';
 
@@ -20,7 +20,7 @@ type PreviousRows = Map<string, unknown>;
  * @returns undefined if the undo ring does not reach back to `index`
  */
 export function rootsAt(
-  machine: Machine,
+  machine: StateMachine,
   index: number,
 ): Generator<unknown, SnapshotRoots> | undefined {
   // The current position is always available. Earlier indices are available as far back as the ring reaches.
@@ -39,7 +39,7 @@ export function rootsAt(
  * value wins.
  */
 function replacedAbove(
-  { undo }: Machine,
+  { undo }: StateMachine,
   index: number,
 ): ReadonlyMap<Table<unknown>, PreviousRows> {
   const replaced = new Map<Table<unknown>, PreviousRows>();

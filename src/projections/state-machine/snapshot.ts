@@ -25,7 +25,7 @@ import type { Members } from '../../log/format/members.ts';
 import { MerkleRoot } from '../../log/proofs/merkle.ts';
 import { assert } from '../../base/assert.ts';
 import { type StoredRow, unpackRow } from '../tables/row-store.ts';
-import { type Machine, type Position, UpgradeRequiredError } from './state-machine.ts';
+import { type StateMachine, type Position, UpgradeRequiredError } from './state-machine.ts';
 import type { ChainState } from './outcome-chain.ts';
 import type { Projection } from './projection.ts';
 import { RULES, type RulesRow } from './rules.ts';
@@ -77,7 +77,7 @@ export interface SnapshotCut {
   readonly tables: readonly CutTable[];
 }
 
-export function cutSnapshot(machine: Machine): SnapshotCut {
+export function cutSnapshot(machine: StateMachine): SnapshotCut {
   const tables = machine
     .allTables()
     .map((table) => ({ definition: table.definition, ...table.all() }));
@@ -288,7 +288,7 @@ export class SnapshotUnusable extends Error {
  * @throws SnapshotUnusable, UpgradeRequiredError, or any error of the source. The state machine must then be discarded.
  */
 export async function restoreSnapshot(
-  machine: Machine,
+  machine: StateMachine,
   source: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly manifest: SnapshotManifest; readonly sealed: SnapshotRoots }> {
   const restoring = new SnapshotRestorer(machine);
@@ -300,13 +300,13 @@ type RowsMessage = readonly [place: number, rows: readonly (readonly unknown[])[
 
 /** Consumes the messages of a snapshot in order: manifest, rows, roots. */
 export class SnapshotRestorer {
-  readonly #machine: Machine;
+  readonly #machine: StateMachine;
   readonly #messages = new MessageSplitter();
   #manifest: SnapshotManifest | undefined;
   #sealed: SnapshotRoots | undefined;
   #failure: Error | undefined;
 
-  constructor(machine: Machine) {
+  constructor(machine: StateMachine) {
     this.#machine = machine;
   }
 

@@ -41,7 +41,7 @@ import { Tables } from './tables.ts';
 import { epochOf, tokenOf } from './token.ts';
 import { type Change, UndoRing, type UndoLimits, undoBytesOf } from '../tables/undo-ring.ts';
 
-export interface MachineOptions {
+export interface StateMachineOptions {
   readonly projections: readonly Projection[];
   readonly epoch?: number;
   readonly undo?: UndoLimits;
@@ -107,7 +107,7 @@ function declare<Rule>(rules: Map<string, Rule>, type: string, rule: Rule): void
   rules.set(type, rule);
 }
 
-export class Machine {
+export class StateMachine {
   readonly projections: readonly Projection[];
   #undo: UndoRing;
   #tables: Tables;
@@ -123,7 +123,7 @@ export class Machine {
     fold(this.#tables, fact, moment);
   };
 
-  constructor(options: MachineOptions) {
+  constructor(options: StateMachineOptions) {
     const { projections, epoch = 0, undo, keepsPages, rules = RULES_VERSION } = options;
     this.projections = projections;
     this.#chain = new OutcomeChain(keepsPages);
@@ -285,7 +285,7 @@ export class Machine {
    * Takes over the state of `other`, which must have the same projections and must not be used afterwards. A snapshot
    * is restored into a separate state machine and then swapped in with this one call.
    */
-  adopt(other: Machine): void {
+  adopt(other: StateMachine): void {
     this.#undo = other.#undo;
     this.#tables = other.#tables;
     this.#chain = other.#chain;

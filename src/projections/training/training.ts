@@ -25,7 +25,12 @@ import {
 import { bytesOf } from '../tables/row-bytes.ts';
 import { announce } from '../webhooks/outbox.ts';
 import { addWork } from '../work-queue/add-work.ts';
-import { JSON_OBJECT, NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/items/work-item.ts';
+import {
+  JSON_OBJECT,
+  NO_REQUIREMENTS,
+  WORK_ITEM,
+  type WorkItem,
+} from '../work-queue/items/work-item.ts';
 import { ELO, rateModel, roundElo } from './runs.ts';
 import {
   changeTraining,

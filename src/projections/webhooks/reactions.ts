@@ -1,6 +1,11 @@
 /** Turns facts of other projections into webhook events. Changes no outcome or row unless a webhook subscribes. */
 import { assert } from '../../base/assert.ts';
-import type { Moment, Projection, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import type {
+  Moment,
+  Projection,
+  RuleContext,
+  WritableTables,
+} from '../state-machine/projection.ts';
 import { reactions } from '../state-machine/reactions.ts';
 import { catchUp } from '../state-machine/real-time.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';

@@ -1,7 +1,13 @@
 /** Explains the dependencies that an item waits for, and finds failed items further up the chain. */
 import { formatNames } from '../../base/format.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
-import { type HeldRow, isEnded, isGranted, WORK, type WorkRow } from '../work-queue/items/work-table.ts';
+import {
+  type HeldRow,
+  isEnded,
+  isGranted,
+  WORK,
+  type WorkRow,
+} from '../work-queue/items/work-table.ts';
 import type { WaitReason } from './explanation.ts';
 
 /** The maximum number of direct and indirect dependencies that are examined. */

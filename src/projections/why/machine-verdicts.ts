@@ -19,7 +19,10 @@ import {
   subtractDemand,
   vetoOf,
 } from '../work-queue/items/shape.ts';
-import { registeredFilter, TEMPORARY_EXCLUSIONS } from '../work-queue/scheduling/temporary-exclusions.ts';
+import {
+  registeredFilter,
+  TEMPORARY_EXCLUSIONS,
+} from '../work-queue/scheduling/temporary-exclusions.ts';
 import { HELD, WORK, type WorkRow, workRow } from '../work-queue/items/work-table.ts';
 import { isOfferedBefore } from './items-ahead.ts';
 

@@ -16,7 +16,12 @@ import { activateReady } from './dependencies.ts';
 import { expire } from './duties.ts';
 import { emitWorkFact } from './facts.ts';
 import { openQueues, queueRow } from './items/queues.ts';
-import { type Capacity, recordReservation, ReservingSearch, searchFor } from './scheduling/reservations.ts';
+import {
+  type Capacity,
+  recordReservation,
+  ReservingSearch,
+  searchFor,
+} from './scheduling/reservations.ts';
 import {
   type Claimer,
   claimerOf,

@@ -14,7 +14,14 @@ import { listUnmeetable } from './items/dependency-failures.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
 import { isKept } from './holders/kept-claims.ts';
 import { TEMPORARY_EXCLUSIONS, expiredExclusions } from './scheduling/temporary-exclusions.ts';
-import { type HeldRow, isGranted, readyAt, timeoutAt, WORK, type WorkRow } from './items/work-table.ts';
+import {
+  type HeldRow,
+  isGranted,
+  readyAt,
+  timeoutAt,
+  WORK,
+  type WorkRow,
+} from './items/work-table.ts';
 
 type Expired = Extract<Facts, { readonly type: 'work_expired' }>;
 

@@ -24,7 +24,11 @@ import {
   type QueueLevel,
   queueRow,
 } from './items/queues.ts';
-import { removeReservation, type ReservationFacts, RESERVATIONS } from './scheduling/reservation-table.ts';
+import {
+  removeReservation,
+  type ReservationFacts,
+  RESERVATIONS,
+} from './scheduling/reservation-table.ts';
 import { newRow } from './items/new-row.ts';
 import {
   forgetExclusion,

@@ -7,7 +7,12 @@
  * The refusals name neither the holder nor the status of another machine's item.
  */
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
-import type { CommandRule, Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
+import type {
+  CommandRule,
+  Decision,
+  ReadonlyTables,
+  RuleContext,
+} from '../state-machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';
 import { lapsedClaimOf } from './holders/lapsed-claims.ts';
 import { holderAt, WORK, type WorkRow } from './items/work-table.ts';

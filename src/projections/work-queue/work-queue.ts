@@ -19,7 +19,12 @@
  */
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
-import { command, DUTIES_MAX, projection, type ReadonlyTables } from '../state-machine/projection.ts';
+import {
+  command,
+  DUTIES_MAX,
+  projection,
+  type ReadonlyTables,
+} from '../state-machine/projection.ts';
 import { addWork, addWorkBatch } from './add-work.ts';
 import { batchCommands } from './batch-commands.ts';
 import { CLAIM_PROCESSES } from './holders/claim-processes.ts';

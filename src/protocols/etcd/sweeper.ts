@@ -7,7 +7,7 @@
  */
 import type { GroupId } from '../../log/format/group.ts';
 import { liveGroup } from '../../projections/groups/group-table.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import { type Condition, type EtcdStore, type Operation, withPrefix } from './etcd-store.ts';
 import { groupNamed, type Keys } from './layout.ts';
 
@@ -15,7 +15,7 @@ const PAGE_HEADS = 1_000;
 /** A transaction has at most 128 operations by default, and a group needs two. */
 const GROUPS_PER_TRANSACTION = 60;
 
-export type MainMachine = Pick<Machine, 'tables' | 'position' | 'momentAt'>;
+export type MainMachine = Pick<StateMachine, 'tables' | 'position' | 'momentAt'>;
 
 export interface SweeperOptions {
   readonly store: EtcdStore;

@@ -5,7 +5,7 @@
 import type { Log } from '../../log/log.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock } from '../../base/time.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
 import type { Engine } from '../engine.ts';
 import { DigestCheck } from './digest-check.ts';
@@ -18,9 +18,9 @@ export interface DivergenceChecksOptions {
   readonly log: Log;
   readonly id: GroupId;
   readonly clock: Clock;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   /** Creates an empty state machine. */
-  readonly fresh: () => Machine;
+  readonly fresh: () => StateMachine;
   readonly history: History;
   readonly snapshots: Snapshots;
   /** Returns the engine. Throws while the group is still opening. */

@@ -13,9 +13,13 @@ import { COMMAND_BYTES_MAX } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { type AppliedEntry, Machine } from '../../projections/state-machine/state-machine.ts';
+import { type AppliedEntry, StateMachine } from '../../projections/state-machine/state-machine.ts';
 import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
-import type { Duty, Projection, ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import type {
+  Duty,
+  Projection,
+  ReadonlyTables,
+} from '../../projections/state-machine/projection.ts';
 import { rulesInForce, type StateRootRow } from '../../projections/state-machine/rules.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
 import type {
@@ -51,7 +55,7 @@ type SnapshotListener = (index: number) => void;
 
 export class Group implements EngineSink {
   readonly id: GroupId;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly history: History;
   readonly lineage: Lineage;
   readonly snapshots: Snapshots;
@@ -70,7 +74,7 @@ export class Group implements EngineSink {
     const { id, log, clock } = options;
     this.id = id;
     this.#options = options;
-    this.machine = new Machine(options);
+    this.machine = new StateMachine(options);
     this.memory = options.memory ?? new NodeMemory();
     this.#replayedPages = new ReplayedPages(log.outcomePages(id), (page) => this.#storePage(page));
     this.history = new History(log, id, this.machine);
@@ -244,7 +248,7 @@ export class Group implements EngineSink {
 
   async install(index: number): Promise<Milliseconds> {
     await this.#agreement.rootChecking.abandon();
-    await this.snapshots.install(index, () => new Machine(this.#options));
+    await this.snapshots.install(index, () => new StateMachine(this.#options));
     this.memory.markChanged(this.id.incarnation, this.machine);
     for (const leapt of this.#listeners.values()) leapt(index);
     return this.machine.position.at;
@@ -272,7 +276,7 @@ export class Group implements EngineSink {
   }
 
   async #start(): Promise<Engine> {
-    const applied = await this.snapshots.restore(() => new Machine(this.#options));
+    const applied = await this.snapshots.restore(() => new StateMachine(this.#options));
     this.machine.undo.replayTo(this.#options.log.bounds(this.id).last);
     try {
       return await this.#startEngine(applied);
@@ -310,7 +314,7 @@ export class Group implements EngineSink {
     return createDivergenceChecks({
       ...this.#options,
       machine: this.machine,
-      fresh: () => new Machine(this.#options),
+      fresh: () => new StateMachine(this.#options),
       history: this.history,
       snapshots: this.snapshots,
       engine: () => this.#running(),

@@ -15,7 +15,7 @@ import type { Retention } from '../../log/snapshots/retention.ts';
 import type { Command } from '../../log/format/command.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import type { ProposalResponse } from './proposal-response.ts';
 import type { Snapshots } from './snapshots.ts';
@@ -32,7 +32,7 @@ export interface HistoryEraserOptions {
 
 /** The parts of a group that the eraser uses. */
 interface ErasedGroup {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly snapshots: Snapshots;
   propose(command: Command, traffic: 'control', timeout: Milliseconds): Promise<ProposalResponse>;
 }

@@ -16,7 +16,7 @@ import {
 } from '../../log/format/outcome-page.ts';
 import { indexOf, splitFrames, timestampOf } from '../../log/format/frame.ts';
 import type { OutcomePageReader } from '../../log/read/outcome-page-reader.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import type { Outcome } from '../../projections/state-machine/outcome.ts';
 import {
   restoreRepeatedFields,
@@ -57,9 +57,9 @@ export class History {
   filters: SearchFilters | undefined;
   readonly #log: Log;
   readonly #group: GroupId;
-  readonly #machine: Machine;
+  readonly #machine: StateMachine;
 
-  constructor(log: Log, group: GroupId, machine: Machine) {
+  constructor(log: Log, group: GroupId, machine: StateMachine) {
     this.#log = log;
     this.#group = group;
     this.#machine = machine;
@@ -193,11 +193,11 @@ type IntactPage = Extract<OutcomePageRead, { readonly kind: 'page' }>;
 class OutcomeReader {
   readonly #log: Log;
   readonly #pages: OutcomePageReader;
-  readonly #machine: Machine;
+  readonly #machine: StateMachine;
   #page = -1;
   #outcomes: readonly Uint8Array[] = [];
 
-  constructor(log: Log, group: GroupId, machine: Machine) {
+  constructor(log: Log, group: GroupId, machine: StateMachine) {
     this.#log = log;
     this.#pages = log.outcomePages(group);
     this.#machine = machine;

@@ -9,7 +9,7 @@ import {
   type HistoryDivergence,
   findHistoryDivergence,
 } from '../../projections/state-machine/histories.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 
 /** A log index, and the history in which it was read. */
 export interface Cursor {
@@ -21,7 +21,7 @@ export interface Cursor {
 interface LineageOptions {
   readonly id: GroupId;
   readonly log: Pick<Log, 'identity'>;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
 }
 
 export class Lineage {

@@ -16,7 +16,7 @@
 import type { Command } from '../../log/format/command.ts';
 import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import { liveCount } from '../../projections/groups/group-table.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import type { CommandRule } from '../../projections/state-machine/projection.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
@@ -60,11 +60,11 @@ export function commandBytes({ type, data }: Command): number {
   return CREATES_GROUP.has(type) ? AWAKE_BYTES : memoryOf(data);
 }
 
-export function rowBytes(machine: Machine): number {
+export function rowBytes(machine: StateMachine): number {
   return machine.allTables().reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-function isMain(machine: Machine): boolean {
+function isMain(machine: StateMachine): boolean {
   return machine.command('create_group') !== undefined;
 }
 
@@ -72,7 +72,7 @@ function isMain(machine: Machine): boolean {
  * Reports whether a command adds a deduplication row. Sessions, and keys spread over many groups, can add millions of
  * rows. The keys and slots of `main` fit into any heap.
  */
-function addsRetryRow({ once }: Command, machine: Machine): boolean {
+function addsRetryRow({ once }: Command, machine: StateMachine): boolean {
   if (once === undefined) return false;
   return 'session' in once ? once.seq <= SESSION_WINDOW : !isMain(machine);
 }
@@ -81,23 +81,23 @@ function addsRetryRow({ once }: Command, machine: Machine): boolean {
  * Reports whether a large result would be retained. Rules version 1 keeps 100,000 finished rows regardless of their
  * size.
  */
-function keepsLongResult({ data }: Command, machine: Machine): boolean {
+function keepsLongResult({ data }: Command, machine: StateMachine): boolean {
   if (rulesInForce(machine.tables) > 1) return false;
   return memoryOf(data['result']) + memoryOf(data['error']) > SHORT_RESULT_BYTES;
 }
 
-function onlyFrees(command: Command, { whenFull }: CommandRule, machine: Machine): boolean {
+function onlyFrees(command: Command, { whenFull }: CommandRule, machine: StateMachine): boolean {
   if (whenFull !== 'accept') return false;
   return !addsRetryRow(command, machine) && !keepsLongResult(command, machine);
 }
 
-function bytesWhileAwake(machine: Machine): number {
+function bytesWhileAwake(machine: StateMachine): number {
   if (isMain(machine)) return countedBytes(machine);
   const outcomes = OUTCOME_BYTES * (machine.position.index % PAGE_ENTRIES);
   return countedBytes(machine) + AWAKE_BYTES + outcomes;
 }
 
-function countedBytes(machine: Machine): number {
+function countedBytes(machine: StateMachine): number {
   if (!isMain(machine)) return rowBytes(machine) + KEY_TEXT_BYTES * machine.tables.of(KEYS).size;
   const finished = machine
     .allTables()
@@ -128,10 +128,10 @@ export class NodeMemory {
   readonly #heap: () => HeapLevel;
   readonly #counted = new Map<number, number>();
   /** Groups whose size is recomputed at the next read of `used`. */
-  readonly #changed = new Map<number, Machine>();
+  readonly #changed = new Map<number, StateMachine>();
   #sum = 0;
   readonly #awake = new Set<number>();
-  readonly #undoing = new Set<Machine>();
+  readonly #undoing = new Set<StateMachine>();
   #undoBytes = 0;
 
   constructor(limit = Number.POSITIVE_INFINITY, heap: () => HeapLevel = () => 'normal') {
@@ -173,7 +173,7 @@ export class NodeMemory {
     return (AWAKE_BYTES * this.#awake.size) / this.limit;
   }
 
-  markChanged(group: number, machine: Machine): void {
+  markChanged(group: number, machine: StateMachine): void {
     this.#changed.set(group, machine);
     this.#awake.add(group);
   }
@@ -182,7 +182,7 @@ export class NodeMemory {
    * Accounts for the undo data of applied changes. All groups except `main` share the budget of one undo ring, and
    * their rings are cleared when it is exceeded.
    */
-  trackUndo(group: number, machine: Machine, changes: readonly Change[]): void {
+  trackUndo(group: number, machine: StateMachine, changes: readonly Change[]): void {
     if (group === 0) return;
     this.#undoing.add(machine);
     this.#undoBytes += undoBytesOf(changes);
@@ -193,7 +193,7 @@ export class NodeMemory {
   }
 
   /** Records that a group was unloaded. Its rows still count until the group has ended. */
-  markUnloaded(group: number, machine: Machine): void {
+  markUnloaded(group: number, machine: StateMachine): void {
     this.#undoing.delete(machine);
     this.#awake.delete(group);
     this.#count(group, countedBytes(machine));
@@ -206,14 +206,14 @@ export class NodeMemory {
   }
 
   /** Returns a backpressure rejection, or undefined if the command may be proposed. */
-  refusal(command: Command, machine: Machine, bytes: number): ProposalResponse | undefined {
+  refusal(command: Command, machine: StateMachine, bytes: number): ProposalResponse | undefined {
     const { type } = command;
     const rule = machine.command(type);
     if (rule?.origin !== 'client') return undefined;
     return this.#isFullFor(command, rule, machine) ? this.#full(type) : this.#busy(type, bytes);
   }
 
-  #isFullFor(command: Command, rule: CommandRule, machine: Machine): boolean {
+  #isFullFor(command: Command, rule: CommandRule, machine: StateMachine): boolean {
     if (rule.whenFull === 'refuse') return this.#isAtLimit();
     return this.#isAtCeiling() && !onlyFrees(command, rule, machine);
   }

@@ -22,7 +22,7 @@ import { Compacted } from '../../log/format/log-error.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
 import { isUnknownSession } from '../../projections/state-machine/client-sessions.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import { type Outcome, refuse, type Replayed } from '../../projections/state-machine/outcome.ts';
 import { isKeysFull } from '../../projections/state-machine/sessions.ts';
 import type { Engine, EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
@@ -70,7 +70,7 @@ const RECENT = 2048;
 const RECENT_BYTES_EACH = 16 * 1024;
 
 export interface ProposerOptions {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly history: History;
   readonly engine: () => Engine;
   readonly clock: Clock;

@@ -4,7 +4,7 @@ import { Compacted } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import { splitFrames } from '../../log/format/frame.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
 import type { StateRestorer } from './restore.ts';
 
@@ -13,9 +13,9 @@ export interface RebuilderOptions {
   readonly group: GroupId;
   readonly restoring: StateRestorer;
   /** The live state machine. */
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   /** Creates an empty state machine. */
-  readonly fresh: () => Machine;
+  readonly fresh: () => StateMachine;
   readonly storePage: (page: FinishedPage) => void;
   readonly yieldTurn: () => Promise<void>;
 }
@@ -67,7 +67,7 @@ export class Rebuilder {
   async replay(
     { from, to }: ReplayRange,
     rest: () => Promise<boolean>,
-  ): Promise<Machine | undefined> {
+  ): Promise<StateMachine | undefined> {
     const { restoring, fresh } = this.#options;
     const machine = await restoring.at(from, fresh);
     if (machine === undefined) return undefined;
@@ -86,7 +86,7 @@ export class Rebuilder {
    * @returns false if the outcomes differ. The recorded pages are then wrong too, and `rebuild` must rewrite them.
    * @throws Compacted if the log was trimmed.
    */
-  async replace(machine: Machine): Promise<boolean> {
+  async replace(machine: StateMachine): Promise<boolean> {
     const { machine: ours } = this.#options;
     await this.#applyLog(machine, { ...this.#catchUpOptions(ours), onPage: () => undefined });
     if (machine.digest() !== ours.digest()) return false;
@@ -95,13 +95,16 @@ export class Rebuilder {
   }
 
   /** Returns the options for an unthrottled replay up to the live state machine's position. */
-  #catchUpOptions({ position }: Machine) {
+  #catchUpOptions({ position }: StateMachine) {
     const { yieldTurn } = this.#options;
     const rest = (): Promise<boolean> => yieldTurn().then(() => true);
     return { to: position.index, bytes: PAUSED_BYTES, rest };
   }
 
-  async #applyLog(machine: Machine, { to, bytes, onPage, rest }: ReplayOptions): Promise<void> {
+  async #applyLog(
+    machine: StateMachine,
+    { to, bytes, onPage, rest }: ReplayOptions,
+  ): Promise<void> {
     const { log, group } = this.#options;
     // Applied entries may still be in the write queue, and they can only be read from disk.
     await log.flush();
@@ -113,7 +116,7 @@ export class Rebuilder {
 }
 
 /** Applies the frames and returns the outcome pages that they complete. */
-function applyFrames(machine: Machine, frames: Buffer): readonly FinishedPage[] {
+function applyFrames(machine: StateMachine, frames: Buffer): readonly FinishedPage[] {
   const applied = splitFrames(frames).map((frame) => machine.apply(decodeEntry(frame)));
   return applied.flatMap(({ page }) => page ?? []);
 }

@@ -14,7 +14,7 @@ import { damageError, isDamage, LogError } from '../../log/format/log-error.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Log } from '../../log/log.ts';
 import type { SnapshotInfo } from '../../log/snapshots/snapshot-file.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import { restoreSnapshot } from '../../projections/state-machine/snapshot.ts';
 
 /**
@@ -32,7 +32,7 @@ export interface StateRestorerOptions {
 
 /** A snapshot and the state machine restored from it. */
 export interface RestoredSnapshot extends SnapshotInfo {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
 }
 
 export class StateRestorer {
@@ -46,7 +46,7 @@ export class StateRestorer {
    * Restores the newest intact snapshot. Returns undefined if the whole log must be replayed.
    * @throws LogError `damaged` if entries are missing before or after the snapshot.
    */
-  async newest(fresh: () => Machine): Promise<RestoredSnapshot | undefined> {
+  async newest(fresh: () => StateMachine): Promise<RestoredSnapshot | undefined> {
     const { log, group } = this.#options;
     const listed = await log.snapshots(group).settleHeld(log.floor(group).index);
     if (listed[0] !== undefined) this.#assertLogReaches(listed[0].index);
@@ -59,7 +59,7 @@ export class StateRestorer {
    * Restores the newest intact snapshot with an index less than `below`. Returns an empty state machine if there is
    * none.
    */
-  async below(below: number, fresh: () => Machine): Promise<Machine> {
+  async below(below: number, fresh: () => StateMachine): Promise<StateMachine> {
     const { log, group } = this.#options;
     const listed = await log.snapshots(group).list();
     const older = listed.filter(({ index }) => index < below);
@@ -78,7 +78,7 @@ export class StateRestorer {
   /**
    * Restores the state at an index from `bases`. If the snapshot is damaged, reports the error and returns undefined.
    */
-  async at(base: number, fresh: () => Machine): Promise<Machine | undefined> {
+  async at(base: number, fresh: () => StateMachine): Promise<StateMachine | undefined> {
     const { log, group, onError } = this.#options;
     const machine = fresh();
     if (base === 0) return machine;
@@ -98,7 +98,7 @@ export class StateRestorer {
    */
   async #newestIntact(
     newestFirst: readonly SnapshotInfo[],
-    fresh: () => Machine,
+    fresh: () => StateMachine,
   ): Promise<RestoredSnapshot | undefined> {
     const instead = [...newestFirst.slice(1).map(({ index }) => index), 0];
     for (const [place, snapshot] of newestFirst.entries()) {
@@ -109,7 +109,11 @@ export class StateRestorer {
     return undefined;
   }
 
-  async #tryRestore(snapshot: SnapshotInfo, machine: Machine, instead: number): Promise<boolean> {
+  async #tryRestore(
+    snapshot: SnapshotInfo,
+    machine: StateMachine,
+    instead: number,
+  ): Promise<boolean> {
     const { log, group } = this.#options;
     try {
       await restoreSnapshot(machine, await log.snapshots(group).open(snapshot.index));

@@ -22,7 +22,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Compacted } from '../../log/format/log-error.ts';
 import type { Clock } from '../../base/time.ts';
-import type { AppliedEntry, Machine } from '../../projections/state-machine/state-machine.ts';
+import type { AppliedEntry, StateMachine } from '../../projections/state-machine/state-machine.ts';
 import { rootsAt } from '../../projections/state-machine/past-roots.ts';
 import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import type { StateRootRow } from '../../projections/state-machine/rules.ts';
@@ -37,7 +37,7 @@ import type { Snapshots } from './snapshots.ts';
 const REST_SHARE = 2;
 
 export interface RootCheckOptions {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly clock: Clock;
   readonly yieldTurn: () => Promise<void>;
   readonly engine: () => Pick<Engine, 'status' | 'whilePaused'>;
@@ -179,7 +179,7 @@ export class RootCheck {
   }
 
   /** Adopts the replayed tables and returns their index, or undefined on failure. */
-  async #replaceTables(difference: Difference, again: Machine): Promise<number | undefined> {
+  async #replaceTables(difference: Difference, again: StateMachine): Promise<number | undefined> {
     const { machine, snapshots } = this.#options;
     const obstacle = await this.#tryAdopt(again);
     if (obstacle !== undefined) {
@@ -195,7 +195,7 @@ export class RootCheck {
    * Tries to adopt the replayed tables. Returns the reason for a failure, or undefined on success. Never throws, so the
    * node keeps running.
    */
-  async #tryAdopt(again: Machine): Promise<string | undefined> {
+  async #tryAdopt(again: StateMachine): Promise<string | undefined> {
     try {
       return (await this.#options.rebuilding.replace(again)) ? undefined : MESSAGES.outcomes;
     } catch (error) {
@@ -272,7 +272,7 @@ interface Difference extends ExpectedRoots {
 /** A replayed state machine and its hashes. `from` is the index of the snapshot that the replay started from. */
 interface ReplayResult {
   readonly from: number;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly roots: Roots;
 }
 

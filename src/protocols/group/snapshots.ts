@@ -21,7 +21,7 @@ import { type Retention, retainedFrom } from '../../log/snapshots/retention.ts';
 import type { SnapshotInfo, SnapshotWriter } from '../../log/snapshots/snapshot-file.ts';
 import type { Members } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Machine } from '../../projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
@@ -51,7 +51,7 @@ const TRIMMED_AT_ONCE = 10_000;
 export interface SnapshotsOptions {
   readonly log: Log;
   readonly group: GroupId;
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   /** Returns the members as of an applied index. A later, uncommitted configuration may still be rolled back. */
   readonly configuration: (at: number) => Members;
   readonly retention: Retention;
@@ -124,7 +124,7 @@ export class Snapshots {
    * Restores the state machine from the newest intact snapshot. Returns its index, or 0 if there is none.
    * @throws the errors of `StateRestorer.newest`.
    */
-  async restore(fresh: () => Machine): Promise<number> {
+  async restore(fresh: () => StateMachine): Promise<number> {
     const restored = await this.restoring.newest(fresh);
     if (restored === undefined) return 0;
     this.#options.machine.adopt(restored.machine);
@@ -134,7 +134,7 @@ export class Snapshots {
   }
 
   /** Restores the state machine from a peer's snapshot. The log must already continue after `index`. */
-  async install(index: number, fresh: () => Machine): Promise<void> {
+  async install(index: number, fresh: () => StateMachine): Promise<void> {
     const { log, group, machine } = this.#options;
     const snapshots = log.snapshots(group);
     await snapshots.publish(index);
@@ -153,7 +153,10 @@ export class Snapshots {
    * restored. If the heap fills up, the rest of the file is read into off-heap buffers. The old rows are then dropped,
    * and the rest is restored in the same event-loop turn. The node pauses, but no request sees empty tables.
    */
-  async *#withinHeap(slices: AsyncIterable<Buffer>, fresh: () => Machine): AsyncGenerator<Buffer> {
+  async *#withinHeap(
+    slices: AsyncIterable<Buffer>,
+    fresh: () => StateMachine,
+  ): AsyncGenerator<Buffer> {
     const { machine, isHeapFull } = this.#options;
     const rest: Buffer[] = [];
     const mustWait = (): boolean => rest.length > 0 || isHeapFull();

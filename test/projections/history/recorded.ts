@@ -5,7 +5,7 @@ import { type FrameStamp, stampFrame } from '../../../src/log/format/frame.ts';
 import type { AuditEntry, AuditRecord } from '../../../src/log/format/audit-record.ts';
 import { decodeEntry } from '../../../src/log/format/command.ts';
 import type { AuditSource, AuditSnapshot } from '../../../src/projections/history/audit-source.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import {
   cutSnapshot,
@@ -28,7 +28,7 @@ export function seen(command: Command, place: FrameStamp, outcome?: Uint8Array):
 
 /** Records what a machine makes of commands. */
 export class Recorded {
-  readonly machine = new Machine({ projections: MAIN_PROJECTIONS });
+  readonly machine = new StateMachine({ projections: MAIN_PROJECTIONS });
   readonly sightings: AuditRecord[] = [];
   readonly snapshots: AuditSnapshot[] = [];
 

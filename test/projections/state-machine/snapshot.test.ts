@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { packr } from '../../../src/log/format/command.ts';
 import { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import {
   cutSnapshot,
@@ -97,7 +97,7 @@ describe('the bytes of a snapshot', () => {
     const { machine } = withLocks(700);
     const { bytes } = encoded(cutSnapshot(machine));
     const restored = await restoredFrom(bytes, OPTIONS);
-    const orderOf = ({ tables }: Machine): string[] =>
+    const orderOf = ({ tables }: StateMachine): string[] =>
       [...tables.of(LOCKS).rows()].map(({ name }) => name);
     expect(orderOf(restored)).not.toEqual(orderOf(machine));
     expect(encoded(cutSnapshot(restored)).bytes.equals(bytes)).toBe(true);
@@ -160,7 +160,7 @@ describe('restoring', () => {
     const knowledge = knowledgeOf(machine);
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 5_000 }), async (size) => {
-        const restored = new Machine(OPTIONS);
+        const restored = new StateMachine(OPTIONS);
         await restoreSnapshot(restored, inPieces(bytes, size));
         expect(knowledgeOf(restored)).toEqual(knowledge);
       }),
@@ -171,7 +171,7 @@ describe('restoring', () => {
   test('it says what the snapshot is of, and what was agreed about it', async () => {
     const { machine } = withLocks(10);
     const { bytes, roots } = encoded(cutSnapshot(machine));
-    const { manifest, sealed } = await restoreSnapshot(new Machine(OPTIONS), inPieces(bytes));
+    const { manifest, sealed } = await restoreSnapshot(new StateMachine(OPTIONS), inPieces(bytes));
     expect(sealed).toEqual(roots);
     expect(manifest).toMatchObject({
       version: SNAPSHOT_VERSION,
@@ -271,12 +271,12 @@ describe('a snapshot file on a bad disk', () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(bytes.length * 8 - 1), async (bit) => {
         await flip(snapshots, bit);
-        const restoring = restoreSnapshot(new Machine(OPTIONS), await snapshots.open(INDEX));
+        const restoring = restoreSnapshot(new StateMachine(OPTIONS), await snapshots.open(INDEX));
         await expect(restoring).rejects.toMatchObject({ name: 'LogError', code: 'damaged' });
         await flip(snapshots, bit);
       }),
     );
-    await restoreSnapshot(new Machine(OPTIONS), await snapshots.open(INDEX));
+    await restoreSnapshot(new StateMachine(OPTIONS), await snapshots.open(INDEX));
   });
 });
 

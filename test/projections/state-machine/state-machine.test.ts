@@ -2,7 +2,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { packr } from '../../../src/log/format/command.ts';
 import { decodeOutcomePage, PAGE_ENTRIES } from '../../../src/log/format/outcome-page.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { TOKEN_EPOCH } from '../../../src/projections/state-machine/token.ts';
 import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
 import { command, projection } from '../../../src/projections/state-machine/projection.ts';
@@ -166,7 +166,7 @@ describe('I3: same prefix, same outcomes, same tables', () => {
 
   test('a machine that takes over rows, position and chain goes on as the live one', () => {
     story();
-    const heir = new Machine({ projections: PROJECTIONS });
+    const heir = new StateMachine({ projections: PROJECTIONS });
     for (const table of time.machine.allTables())
       for (const row of [...table.rows()].reverse())
         heir
@@ -186,7 +186,7 @@ describe('I3: same prefix, same outcomes, same tables', () => {
     story();
     const chain = time.machine.chainState();
     const position = { ...time.machine.position, index: 1 };
-    expect(() => new Machine({ projections: PROJECTIONS }).resume(position, chain)).toThrow(
+    expect(() => new StateMachine({ projections: PROJECTIONS }).resume(position, chain)).toThrow(
       'position and chain of a snapshot agree',
     );
   });
@@ -241,7 +241,7 @@ describe('a dry run', () => {
       },
       folds: { told: () => {} },
     });
-    const machine = new Machine({ projections: [rules, sessions, clock] });
+    const machine = new StateMachine({ projections: [rules, sessions, clock] });
     machine.apply({ ...ask, index: 1, term: 1, at: START });
     expect(machine.dryRun({ ...ask, at: START - 5000 })).toMatchObject({ facts: [{ at: START }] });
     expect(machine.dryRun({ ...ask, at: START + 5 })).toMatchObject({ facts: [{ at: START + 5 }] });
@@ -292,7 +292,7 @@ describe('time and tokens', () => {
   });
 
   test('with nothing to wait for there is no next time', () => {
-    const idle = new Machine({ projections: [rules, sessions] });
+    const idle = new StateMachine({ projections: [rules, sessions] });
     expect(idle.due(START)).toEqual({ duties: [], next_at: undefined });
   });
 });
@@ -333,7 +333,7 @@ test('a command or a fact belongs to one projection', () => {
   const rival = { ...tally, name: 'rival', tables: [] };
   const without = { ...rival, commands: {} };
   for (const second of [rival, without])
-    expect(() => new Machine({ projections: [...PROJECTIONS, second] })).toThrow(
+    expect(() => new StateMachine({ projections: [...PROJECTIONS, second] })).toThrow(
       'one projection declares it',
     );
 });

@@ -5,7 +5,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { Machine, UpgradeRequiredError } from '../../../src/projections/state-machine/state-machine.ts';
+import {
+  StateMachine,
+  UpgradeRequiredError,
+} from '../../../src/projections/state-machine/state-machine.ts';
 import {
   command,
   projection,
@@ -127,7 +130,7 @@ const IDENTITY = {
   configuration: { voters: [], outgoing: [], learners: [] },
 };
 
-function snapshotOf(machine: Machine): Buffer {
+function snapshotOf(machine: StateMachine): Buffer {
   return Buffer.concat([...encodeSnapshot(cutSnapshot(machine), IDENTITY)]);
 }
 
@@ -138,8 +141,8 @@ async function* once(bytes: Buffer): AsyncGenerator<Buffer> {
 async function restored(
   options: { readonly projections: readonly Projection[]; readonly rules: number },
   bytes: Buffer,
-): Promise<Machine> {
-  const machine = new Machine(options);
+): Promise<StateMachine> {
+  const machine = new StateMachine(options);
   await restoreSnapshot(machine, once(bytes));
   return machine;
 }

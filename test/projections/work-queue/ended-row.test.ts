@@ -2,7 +2,11 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { packEnded, unpackEnded } from '../../../src/projections/work-queue/items/ended-row.ts';
 import { NO_REQUIREMENTS } from '../../../src/projections/work-queue/items/work-item.ts';
-import { isEnded, WORK, type WorkRow } from '../../../src/projections/work-queue/items/work-table.ts';
+import {
+  isEnded,
+  WORK,
+  type WorkRow,
+} from '../../../src/projections/work-queue/items/work-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 
 function completed(columns: Record<string, unknown> = {}): WorkRow {

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { TOKEN_EPOCH } from '../../../src/projections/state-machine/token.ts';
 import { rulesInForce } from '../../../src/projections/state-machine/rules.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
@@ -33,7 +33,7 @@ function lived(steps: readonly Step[], world = new QueueWorld()): QueueWorld {
 
 /** All facts of a world about work, in order. */
 function factsOf(world: QueueWorld): readonly Facts[] {
-  const reader = new Machine({ projections: MAIN_PROJECTIONS });
+  const reader = new StateMachine({ projections: MAIN_PROJECTIONS });
   return world.entries.flatMap((entry) => {
     const { outcome } = reader.apply(entry);
     return outcome.kind === 'applied' ? (outcome.facts as readonly Facts[]) : [];
@@ -107,8 +107,8 @@ describe('I3: history', () => {
     fc.assert(
       fc.property(anySteps(80), (steps) => {
         const world = lived(steps);
-        const again = new Machine({ projections: MAIN_PROJECTIONS });
-        const folded = new Machine({ projections: MAIN_PROJECTIONS });
+        const again = new StateMachine({ projections: MAIN_PROJECTIONS });
+        const folded = new StateMachine({ projections: MAIN_PROJECTIONS });
         for (const [place, entry] of world.entries.entries()) {
           again.apply(entry);
           folded.applyRecorded(entry, world.outcomes[place]!);
@@ -134,9 +134,9 @@ describe('I3: history', () => {
 });
 
 /** The machine's rows put into another, in an order of their own. */
-function restored(world: QueueWorld, order: (keys: string[]) => string[]): Machine {
+function restored(world: QueueWorld, order: (keys: string[]) => string[]): StateMachine {
   const { machine } = world;
-  const other = new Machine({ projections: MAIN_PROJECTIONS });
+  const other = new StateMachine({ projections: MAIN_PROJECTIONS });
   for (const [place, table] of machine.allTables().entries()) {
     const keys = [...table.rows()].map((row) => table.definition.key(row));
     for (const key of order(keys)) other.allTables()[place]?.restore(key, table.get(key));

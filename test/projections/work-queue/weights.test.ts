@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
@@ -41,7 +41,7 @@ test('items from a snapshot share their empty values, as they did before the res
     depends_on: ['bare'],
   });
   const identity = { group: 'main', incarnation: 0, configuration: NO_MEMBERS };
-  const restored = new Machine({ projections: world.machine.projections });
+  const restored = new StateMachine({ projections: world.machine.projections });
   await restoreSnapshot(
     restored,
     Readable.from(encodeSnapshot(cutSnapshot(world.machine), identity)),

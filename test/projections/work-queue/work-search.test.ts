@@ -7,8 +7,15 @@ import { listDependencies } from '../../../src/projections/work-queue/items/depe
 import { KEPT_RESULTS } from '../../../src/projections/work-queue/items/kept-results.ts';
 import { listWork } from '../../../src/projections/work-queue/queries.ts';
 import { ENDED_KEPT_MS } from '../../../src/projections/work-queue/items/retention.ts';
-import { WORK_ORDERS, type WorkSearch } from '../../../src/projections/work-queue/items/work-search.ts';
-import { STATUSES, WORK, type WorkRow } from '../../../src/projections/work-queue/items/work-table.ts';
+import {
+  WORK_ORDERS,
+  type WorkSearch,
+} from '../../../src/projections/work-queue/items/work-search.ts';
+import {
+  STATUSES,
+  WORK,
+  type WorkRow,
+} from '../../../src/projections/work-queue/items/work-table.ts';
 import { runs } from '../../property-runs.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
 import { anySteps } from './any-command.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
 import {
   type Due,
@@ -195,7 +195,7 @@ test('I9: a stop while it waits takes the timer away', async () => {
 
 test('I7: a backlog larger than one duty may name is worked off, round by round', async () => {
   const clock = new VirtualClock();
-  const machine = new Machine({ projections: MAIN_PROJECTIONS });
+  const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
   const apply = (type: string, data: Readonly<Record<string, unknown>>): void => {
     const place = { index: machine.position.index + 1, term: 1, at: clock.now() };
     machine.apply({ type, data, ...place });

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import type { Clock } from '../../../src/base/time.ts';
 import type { Retention } from '../../../src/log/snapshots/retention.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import {
   cutSnapshot,
@@ -31,7 +31,7 @@ import {
 
 const IDENTITY = { group: 'main', incarnation: 0, configuration: NO_MEMBERS };
 
-function rootsOf(machine: Machine): SnapshotRoots {
+function rootsOf(machine: StateMachine): SnapshotRoots {
   const slices = encodeSnapshot(cutSnapshot(machine), IDENTITY);
   let step = slices.next();
   while (step.done !== true) step = slices.next();
@@ -58,7 +58,7 @@ async function indicesOf({ log }: Hosted): Promise<readonly number[]> {
 async function sumsOf({ log }: Hosted): Promise<readonly unknown[]> {
   const sums: unknown[] = [];
   for (const { index } of await log.snapshots(MAIN).list()) {
-    const machine = new Machine({ projections: PROJECTIONS });
+    const machine = new StateMachine({ projections: PROJECTIONS });
     await restoreSnapshot(machine, await log.snapshots(MAIN).open(index));
     sums.push(machine.tables.of(TALLIES).get('name 3')?.sum);
   }
@@ -88,7 +88,7 @@ function checking(
     group: MAIN,
     restoring: snapshots.restoring,
     machine,
-    fresh: () => new Machine({ projections: PROJECTIONS }),
+    fresh: () => new StateMachine({ projections: PROJECTIONS }),
     storePage: ({ page }) => pages.push(page),
     yieldTurn,
   });
@@ -210,7 +210,7 @@ describe('a row that is wrong in memory, where the log says otherwise', () => {
     let came: number | undefined;
     const { hears, said, errors } = checking(life, {
       decided: async () => {
-        const machine = new Machine({ projections: PROJECTIONS });
+        const machine = new StateMachine({ projections: PROJECTIONS });
         const content = Readable.from(encodeSnapshot(cutSnapshot(life.group.machine), IDENTITY));
         await restoreSnapshot(machine, content);
         life.group.machine.adopt(machine);

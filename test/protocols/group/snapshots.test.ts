@@ -2,7 +2,7 @@ import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { open, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { STATE_ROOTS, type StateRootRow } from '../../../src/projections/state-machine/rules.ts';
 import {
   cutSnapshot,
@@ -37,7 +37,7 @@ async function grow({ group }: Hosted, megabytes: number): Promise<void> {
   for (let written = 0; written < megabytes * 10; written++) await asked(group, add(BALLAST));
 }
 
-function rootsOf(machine: Machine): SnapshotRoots {
+function rootsOf(machine: StateMachine): SnapshotRoots {
   const slices = encodeSnapshot(cutSnapshot(machine), IDENTITY);
   let step = slices.next();
   while (step.done !== true) step = slices.next();
@@ -53,8 +53,8 @@ async function indicesOf({ log }: Hosted): Promise<readonly number[]> {
 }
 
 /** The machine a snapshot holds. */
-async function restored({ log }: Hosted, index: number): Promise<Machine> {
-  const machine = new Machine({ projections: PROJECTIONS });
+async function restored({ log }: Hosted, index: number): Promise<StateMachine> {
+  const machine = new StateMachine({ projections: PROJECTIONS });
   await restoreSnapshot(machine, await log.snapshots(MAIN).open(index));
   return machine;
 }

@@ -23,7 +23,7 @@ import { expect, test } from 'vitest';
 import { decodeEntry, encodeCommand, packr } from '../../../src/log/format/command.ts';
 import { ENVELOPE_BYTES, FRAME_HEADER_BYTES } from '../../../src/log/format/frame.ts';
 import type { Clock } from '../../../src/base/time.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { until } from '../../support/condition.ts';
 import { framesOf, MAIN } from '../../support/log/fixtures.ts';
@@ -189,8 +189,8 @@ async function expectSameAsLog(cluster: LocalCluster): Promise<void> {
   for (const { group } of members) expect(group.digestCheck.divergences.last).toBeNull();
 }
 
-async function replayed({ log }: Member, to: number): Promise<Machine> {
-  const machine = new Machine({ projections: PROJECTIONS });
+async function replayed({ log }: Member, to: number): Promise<StateMachine> {
+  const machine = new StateMachine({ projections: PROJECTIONS });
   for (const frame of await framesOf(log, MAIN, 1, { to })) machine.apply(decodeEntry(frame));
   return machine;
 }

@@ -28,7 +28,7 @@ import { JOBS as JOB_ROWS } from '../../../src/projections/jobs/job-table.ts';
 import { DC_STATUSES } from '../../../src/projections/jobs/result-table.ts';
 import { LOCK_WAITERS } from '../../../src/projections/locks/lock-line.ts';
 import { LOCKS } from '../../../src/projections/locks/lock-table.ts';
-import type { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { rulesInForce } from '../../../src/projections/state-machine/rules.ts';
 import { SESSIONS } from '../../../src/projections/state-machine/sessions.ts';
 import { NODE_LEVELS } from '../../../src/projections/nodes/node-table.ts';
@@ -43,7 +43,7 @@ export type Data = Readonly<Record<string, unknown>>;
 /** How one type of command is made: what is generated, and what is looked up when it is proposed. */
 export interface Recipe {
   readonly data: fc.Arbitrary<Data>;
-  readonly aim: (machine: Machine, data: Data) => Data;
+  readonly aim: (machine: StateMachine, data: Data) => Data;
 }
 
 /** Which of the rows that fit a command is aimed at; 0: none, what was generated stands. */
@@ -164,7 +164,7 @@ const placed = {
   config: json,
 };
 
-function asGenerated(_machine: Machine, data: Data): Data {
+function asGenerated(_machine: StateMachine, data: Data): Data {
   return data;
 }
 
@@ -177,7 +177,7 @@ function recipe(
 
 /** Finds what is to be aimed at: rows of a table that are in a state to be spoken of. */
 interface Target {
-  readonly rows: (machine: Machine) => readonly Data[];
+  readonly rows: (machine: StateMachine) => readonly Data[];
   /** The columns that a command takes over from the row. */
   readonly columns: readonly string[];
 }
@@ -240,7 +240,7 @@ const CHANGED_JOBS: Target = {
 };
 
 /** Sent by the gate that leads a job, with its token where the rules take one. */
-function byLeader(machine: Machine, data: Data): Data {
+function byLeader(machine: StateMachine, data: Data): Data {
   const columns = rulesInForce(machine.tables) < 3 ? ['job_id'] : ['job_id', 'token'];
   return at(claimsOf('gate_leader', columns))(machine, data);
 }
@@ -272,7 +272,7 @@ const LIVE_PARTS: Target = {
 
 /** A takeover of what it aims at: it has seen the token. */
 function seeing({ rows, columns }: Target): Recipe['aim'] {
-  const seen = (machine: Machine): readonly Data[] =>
+  const seen = (machine: StateMachine): readonly Data[] =>
     rows(machine).map((row) => ({ ...row, seen_token: row['token'] }));
   return at({ rows: seen, columns: [...columns, 'seen_token'] });
 }
@@ -297,7 +297,10 @@ function at({ rows, columns }: Target): Recipe['aim'] {
 }
 
 /** A delay becomes a time. What came with rules version 2 is left out before. */
-function fromNow({ position, tables }: Machine, { on_dependency_failure, ...data }: Data): Data {
+function fromNow(
+  { position, tables }: StateMachine,
+  { on_dependency_failure, ...data }: Data,
+): Data {
   const delay = data['not_before'];
   const known = rulesInForce(tables) < 2 ? data : { ...data, on_dependency_failure };
   return typeof delay === 'number' ? { ...known, not_before: position.at + delay } : known;
@@ -328,12 +331,12 @@ function named({ sessions }: Data): readonly unknown[] {
 }
 
 /** A group that lives, as engines name it. */
-function ofGroup(machine: Machine, data: Data): Data {
+function ofGroup(machine: StateMachine, data: Data): Data {
   const { id, ...rest } = at(LIVE_GROUPS)(machine, { id: data['group'], ...data });
   return { ...rest, group: id };
 }
 
-function ofJobGroup(machine: Machine, data: Data): Data {
+function ofJobGroup(machine: StateMachine, data: Data): Data {
   const { id } = at(LIVE_GROUPS)(machine, { id: 'job/none', which: data['which'] });
   return { ...data, job_id: String(id).split('/')[1] };
 }
@@ -767,7 +770,7 @@ export const anyIntent: fc.Arbitrary<Intent> = fc.oneof(
 );
 
 /** The command an intent becomes at this machine: aimed, then parsed as the API parses it. */
-export function proposed(machine: Machine, { type, data }: Intent): Data {
+export function proposed(machine: StateMachine, { type, data }: Intent): Data {
   const recipeOfType = RECIPES[type];
   const rule = machine.command(type);
   if (recipeOfType === undefined || rule === undefined) return data;

@@ -3,7 +3,11 @@
  */
 import { z } from 'zod';
 import { REFUSAL_CODES, refuse } from '../../../src/projections/state-machine/outcome.ts';
-import { command, type Decision, projection } from '../../../src/projections/state-machine/projection.ts';
+import {
+  command,
+  type Decision,
+  projection,
+} from '../../../src/projections/state-machine/projection.ts';
 import type { TableDefinition } from '../../../src/projections/tables/table.ts';
 
 export interface TallyRow {

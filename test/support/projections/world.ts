@@ -4,7 +4,7 @@
  */
 import type { Entry } from '../../../src/log/format/command.ts';
 import { packr } from '../../../src/log/format/command.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import type { Fact, Outcome, RefusalCode } from '../../../src/projections/state-machine/outcome.ts';
 import type {
   Moment,
@@ -24,14 +24,14 @@ export interface WorldOptions {
 export const DAWN = 1_700_000_000_000;
 
 export class World {
-  readonly machine: Machine;
+  readonly machine: StateMachine;
   readonly entries: Entry[] = [];
   readonly outcomes: Uint8Array[] = [];
   now = DAWN;
   term = 1;
 
   constructor({ projections = MAIN_PROJECTIONS, epoch = 0 }: WorldOptions = {}) {
-    this.machine = new Machine({ projections, epoch });
+    this.machine = new StateMachine({ projections, epoch });
   }
 
   get tables(): ReadonlyTables {
@@ -114,7 +114,7 @@ export class World {
 }
 
 /** All rows of a machine, table by table in order of their keys. */
-export function rowsOf(machine: Machine): Readonly<Record<string, readonly unknown[]>> {
+export function rowsOf(machine: StateMachine): Readonly<Record<string, readonly unknown[]>> {
   return Object.fromEntries(
     machine.allTables().map((table) => {
       const rows = [...table.rows()].map((row) => [table.definition.key(row), row] as const);

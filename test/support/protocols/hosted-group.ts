@@ -4,7 +4,7 @@ import { type Command, decodeEntry } from '../../../src/log/format/command.ts';
 import type { Log } from '../../../src/log/log.ts';
 import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import type { StoreFactory } from '../../../src/log/store/store.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import type { Projection } from '../../../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
@@ -102,8 +102,8 @@ export async function addMany(group: Group, count: number, timeout = 0): Promise
 }
 
 /** A machine that was told the first entries of a group's log, up to `index`, and nothing else. */
-export async function replayedTo({ log }: Hosted, index: number): Promise<Machine> {
-  const machine = new Machine({ projections: PROJECTIONS });
+export async function replayedTo({ log }: Hosted, index: number): Promise<StateMachine> {
+  const machine = new StateMachine({ projections: PROJECTIONS });
   for (const frame of await framesOf(log, MAIN, 1, { to: index }))
     machine.apply(decodeEntry(frame));
   return machine;

@@ -20,7 +20,7 @@ import { type Command, decodeEntry, encodeCommand } from '../../../src/log/forma
 import { Log } from '../../../src/log/log.ts';
 import { splitFrames } from '../../../src/log/format/frame.ts';
 import type { Clock } from '../../../src/base/time.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { RULES_VERSION, rulesInForce } from '../../../src/projections/state-machine/rules.ts';
@@ -291,7 +291,7 @@ async function writeFindings(directory: string, clock: Clock): Promise<Expected>
   const snapshot = await writeSnapshot(directory, log);
   await log.close();
 
-  const machine = new Machine({ projections: MAIN_PROJECTIONS });
+  const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
   const applied = frames.map((frame) => machine.apply(decodeEntry(frame)));
   const outcomes = applied.map(({ outcomeBytes }) => framed(outcomeBytes));
   await writeFile(join(directory, 'frames.bin'), Buffer.concat(frames));
@@ -323,13 +323,13 @@ async function writeSnapshot(directory: string, log: Log): Promise<Expected['sna
   const reader = await snapshots.open(newest.index);
   const content = await reader.readAt(0, reader.bytes);
   await writeFile(join(directory, 'snapshot.bin'), content);
-  const machine = new Machine({ projections: MAIN_PROJECTIONS });
+  const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
   const { sealed } = await restoreSnapshot(machine, reader);
   return { index: newest.index, ...sealed };
 }
 
 /** The roots of a machine's state, as a snapshot taken now would seal them. */
-export function rootsOf(machine: Machine): SnapshotRoots {
+export function rootsOf(machine: StateMachine): SnapshotRoots {
   const identity = { group: 'main', incarnation: 0, configuration: NO_MEMBERS };
   const slices = encodeSnapshot(cutSnapshot(machine), identity);
   let step = slices.next();

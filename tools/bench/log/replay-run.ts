@@ -9,7 +9,7 @@ import { readFrame } from '../../../src/log/format/frame.ts';
 import { decodeOutcomePage, firstOfPage, pageOf } from '../../../src/log/format/outcome-page.ts';
 import type { OutcomePageReader } from '../../../src/log/read/outcome-page-reader.ts';
 import { AUDIT_OPTIONS } from '../../../src/projections/history/replay.ts';
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { MAIN, openLog } from '../../read-log.ts';
 
@@ -43,7 +43,7 @@ class Outcomes {
 }
 
 const log = await openLog(directory);
-const machine = new Machine({ projections: MAIN_PROJECTIONS, ...AUDIT_OPTIONS });
+const machine = new StateMachine({ projections: MAIN_PROJECTIONS, ...AUDIT_OPTIONS });
 const outcomes = new Outcomes(log.outcomePages(MAIN));
 const [started, cpu] = [performance.now(), process.cpuUsage()];
 let entries = 0;

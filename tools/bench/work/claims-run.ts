@@ -1,5 +1,5 @@
 /** Prints how long claims take among 20 000 items that differ from each other: ms of CPU, for each kind of difference. */
-import { Machine } from '../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../src/projections/state-machine/state-machine.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 
 const WAITING = 20_000;
@@ -34,7 +34,7 @@ const KINDS: Readonly<Record<string, (place: number) => object>> = {
 };
 
 /** @returns ms. The lesser of both clocks: time counts other programs, and CPU counts the threads of the compiler. */
-function apply(machine: Machine, type: string, said: object): number {
+function apply(machine: StateMachine, type: string, said: object): number {
   const data = machine.command(type)!.schema.parse(said);
   const [cpu, started] = [process.cpuUsage(), performance.now()];
   const { outcome } = machine.apply({
@@ -50,7 +50,7 @@ function apply(machine: Machine, type: string, said: object): number {
 }
 
 function timesOf(columns: (place: number) => object): readonly number[] {
-  const machine = new Machine({ projections: MAIN_PROJECTIONS });
+  const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
   apply(machine, 'raise_rules_version', { version: 2 });
   for (let first = 0; first < WAITING; first += BATCH) {
     const items = Array.from({ length: BATCH }, (_, at) => ({

@@ -29,7 +29,14 @@ import {
 import type { ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
 import type { TableDefinition } from '../../tables/table.ts';
 import { type GroupFields, groupOf } from '../items/pending-items.ts';
-import { type Claimer, type Demand, demandOf, fits, vetoOf, subtractDemand } from '../items/shape.ts';
+import {
+  type Claimer,
+  type Demand,
+  demandOf,
+  fits,
+  vetoOf,
+  subtractDemand,
+} from '../items/shape.ts';
 import { beginWaiting, type ClaimPosition, markIdle, servedAt, type Turn, TURNS } from './turns.ts';
 import { WORK, type WorkRow, workRow } from '../items/work-table.ts';
 

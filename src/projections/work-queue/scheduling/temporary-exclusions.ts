@@ -9,7 +9,12 @@
  * Eligibility is judged by a machine's registered resources. The other machine may be busy for hours, so the exclusion
  * expires. The `work_failed` fact records the excluded machine, the expiry time and one eligible machine.
  */
-import type { Moment, ReadonlyTables, RuleContext, WritableTables } from '../../state-machine/projection.ts';
+import type {
+  Moment,
+  ReadonlyTables,
+  RuleContext,
+  WritableTables,
+} from '../../state-machine/projection.ts';
 import { realTime } from '../../state-machine/real-time.ts';
 import type { TableDefinition } from '../../tables/table.ts';
 import { barOf, type NodeRow, NODES, unavailableReasonOf } from '../../nodes/node-table.ts';

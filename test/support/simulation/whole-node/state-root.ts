@@ -1,5 +1,5 @@
 /** The tables of a machine as one text: the roots a snapshot of them would have. */
-import type { Machine } from '../../../../src/projections/state-machine/state-machine.ts';
+import type { StateMachine } from '../../../../src/projections/state-machine/state-machine.ts';
 import { cutSnapshot, encodeSnapshot } from '../../../../src/projections/state-machine/snapshot.ts';
 
 const NOBODY = {
@@ -8,7 +8,7 @@ const NOBODY = {
   configuration: { voters: [], outgoing: [], learners: [] },
 };
 
-export function stateRoot(machine: Machine): string {
+export function stateRoot(machine: StateMachine): string {
   const slices = encodeSnapshot(cutSnapshot(machine), NOBODY);
   for (;;) {
     const slice = slices.next();

@@ -1,6 +1,6 @@
 /** I3: a machine that is told the log from its first entry on becomes what the live ones are. */
 import { decodeEntry } from '../../../../../src/log/format/command.ts';
-import { Machine } from '../../../../../src/projections/state-machine/state-machine.ts';
+import { StateMachine } from '../../../../../src/projections/state-machine/state-machine.ts';
 import { stateRoot } from '../state-root.ts';
 import type { Law, Observed } from '../law.ts';
 import { MAIN } from '../node.ts';
@@ -13,7 +13,7 @@ export function replayedIsLive(
   return {
     name: 'I3: replayed is live',
     ended: () => {
-      const replayed = new Machine({ projections: SIMULATED_PROJECTIONS });
+      const replayed = new StateMachine({ projections: SIMULATED_PROJECTIONS });
       for (const frame of chronicles.of(MAIN).frames()) replayed.apply(decodeEntry(frame));
       const expected = stateRoot(replayed);
       for (const { id, running } of nodes) {
