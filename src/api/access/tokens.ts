@@ -16,7 +16,7 @@
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { machineActor } from '../../projections/work-queue/machine-tokens.ts';
 import type { Role } from '../../projections/state-machine/projection.ts';
 import { describeSyntaxError } from '../../base/json-errors.ts';

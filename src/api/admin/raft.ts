@@ -3,7 +3,7 @@
  * snapshot is taken on the node that receives the request.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import {
   type ChangeRefusal,

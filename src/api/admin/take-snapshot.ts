@@ -6,7 +6,7 @@ import type { Group } from '../../protocols/group/group.ts';
 import type { ErasedHistory } from '../../protocols/group/history-eraser.ts';
 import { ok, refusal, type Reply, type RequestContext } from '../endpoint/endpoint.ts';
 import { Snapshots } from '../responses/log.ts';
-import { INDEX } from '../responses/parts.ts';
+import { INDEX } from '../../projections/state-machine/fields.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { NO_LEADER } from '../wire/lost-majority.ts';
 

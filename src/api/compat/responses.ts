@@ -1,6 +1,6 @@
 /** Response schemas of the legacy routes, with the original field names and units. */
 import { z } from 'zod';
-import { COUNT, OBJECT, TOKEN } from '../responses/parts.ts';
+import { COUNT, OBJECT, TOKEN } from '../../projections/state-machine/fields.ts';
 
 /** Seconds since 1970, with a fraction. */
 export const SECONDS = z.number().min(0);

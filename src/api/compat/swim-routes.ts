@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { MEMBERSHIP_MODES, SWIM_PORT } from '../../config/membership.ts';
 import type { NodeState } from '../../projections/nodes/node-table.ts';
 import { PROBE_INTERVALS } from '../../protocols/swim/core/swim.ts';
-import { COUNT } from '../responses/parts.ts';
+import { COUNT } from '../../projections/state-machine/fields.ts';
 import { ok } from '../endpoint/endpoint.ts';
 import type { ServedNode, ServedSwim } from '../state/served-node.ts';
 import { SECONDS } from './responses.ts';

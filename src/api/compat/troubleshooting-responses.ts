@@ -1,6 +1,6 @@
 /** Response schemas of the legacy troubleshooting routes. */
 import { z } from 'zod';
-import { COUNT } from '../responses/parts.ts';
+import { COUNT } from '../../projections/state-machine/fields.ts';
 import { CLOCK, COUNTS } from './responses.ts';
 
 export const LegacyFlushResponse = z.object({

@@ -20,13 +20,15 @@ type Refused = Pick<Refusal, 'code' | 'detail' | 'about'>;
 const SUBJECT =
   /^(?:(?:work|job|dc|workflow|worker)_id|id|owner|model|queue|unique_key|through|(?:\w+_)?token)$/;
 
-/** The remedies that projections declare beside their rules, by recorded text. New projections use these. */
-const DECLARED: ReadonlyMap<string, string> = new Map(
-  [MAIN_PROJECTIONS, ...Object.values(GROUP_PROJECTIONS)]
-    .flat()
-    .flatMap(({ refusals = {} }) => Object.values(refusals))
-    .map(({ detail, remedy }) => [detail, remedy]),
-);
+/** The refusals that projections declare. An outcome records only the code and the text, so these identify one. */
+const DECLARED = [...new Set([MAIN_PROJECTIONS, ...Object.values(GROUP_PROJECTIONS)].flat())]
+  .flatMap(({ refusals = {} }) => Object.values(refusals))
+  .map(({ code, detail, remedy }) => ({ code, pattern: patternOf(detail), remedy }));
+
+function patternOf(detail: string): RegExp {
+  const literal = detail.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&');
+  return new RegExp(`^${literal.replaceAll('%s', '.+')}$`, 's');
+}
 
 const BY_CODE: Readonly<Record<RefusalCode, string>> = {
   'not-found': 'check the id, or create it first',
@@ -175,7 +177,8 @@ function isWorthQuoting(value: unknown, detail: string): boolean {
 }
 
 function remedyOf({ code, detail }: Refused): string {
-  return DECLARED.get(detail) ?? remedyByCause(detail) ?? BY_CODE[code];
+  const declared = DECLARED.find((each) => each.code === code && each.pattern.test(detail));
+  return declared?.remedy ?? remedyByCause(detail) ?? BY_CODE[code];
 }
 
 function remedyByCause(detail: string): string | undefined {

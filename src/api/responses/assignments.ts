@@ -1,7 +1,8 @@
 /** Response schemas for job assignments. */
 import { z } from 'zod';
 import { STATUSES } from '../../projections/assignments/assignment-table.ts';
-import { COUNT, INDEX, OBJECT, pageOf, TIME, TOKEN } from './parts.ts';
+import { COUNT, INDEX, OBJECT, TIME, TOKEN } from '../../projections/state-machine/fields.ts';
+import { pageOf } from './parts.ts';
 
 export const Assignment = z
   .object({

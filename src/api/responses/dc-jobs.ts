@@ -3,7 +3,8 @@ import { z } from 'zod';
 import { WORKFLOW_STATUSES } from '../../projections/dc-jobs/dc-job-states.ts';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
 import { JobLeader } from './jobs.ts';
-import { COUNT, INDEX, OBJECT, pageOf, TIME } from './parts.ts';
+import { COUNT, INDEX, OBJECT, TIME } from '../../projections/state-machine/fields.ts';
+import { pageOf } from './parts.ts';
 
 export const DcJob = z
   .object({

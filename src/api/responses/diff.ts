@@ -1,6 +1,7 @@
 /** The response of `GET /v1/diff`. */
 import { z } from 'zod';
-import { COUNT, INDEX, OBJECT, pageOf, TIME } from './parts.ts';
+import { COUNT, INDEX, OBJECT, TIME } from '../../projections/state-machine/fields.ts';
+import { pageOf } from './parts.ts';
 
 const Side = z.object({
   index: INDEX.describe('The last entry that the state includes.'),

@@ -4,7 +4,8 @@ import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
 import { DC_STATUSES } from '../../projections/jobs/result-table.ts';
 import { GATE_STATES } from '../../projections/jobs/gate-table.ts';
 import { HEALTH_STATES } from '../../projections/nodes/datacenters.ts';
-import { COUNT, INDEX, OBJECT, pageOf, TIME, TOKEN } from './parts.ts';
+import { COUNT, INDEX, OBJECT, TIME, TOKEN } from '../../projections/state-machine/fields.ts';
+import { pageOf } from './parts.ts';
 
 export const DcManager = z
   .object({

@@ -1,6 +1,7 @@
 /** Response schemas for the log, groups and commands. */
 import { z } from 'zod';
-import { COUNT, Fact, INDEX, OBJECT, Problem, TIME, Written } from './parts.ts';
+import { COUNT, INDEX, OBJECT, TIME } from '../../projections/state-machine/fields.ts';
+import { Fact, Problem, Written } from './parts.ts';
 import { History, Role } from './raft.ts';
 
 export const LogEntry = z

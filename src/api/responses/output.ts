@@ -1,9 +1,8 @@
 /** Schemas for the output and the progress of attempts. Neither enters the log. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { COUNT, IDENTIFIER, TIME, TOKEN } from '../../projections/state-machine/fields.ts';
 import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { PROGRESS_ITEMS_MAX, PROGRESS_MESSAGE_MAX } from '../../base/work-progress.ts';
-import { COUNT, TIME, TOKEN } from './parts.ts';
 
 /** The maximum length of the text that a worker sends at a time. */
 const TEXT_LENGTH_MAX = 256 * 1024;

@@ -4,7 +4,8 @@ import { ATTEMPT_ENDS, MARK_KINDS } from '../../projections/history/activity.ts'
 import { Alert } from '../../projections/why/alert.ts';
 import { CONDITIONS, LISTED_MAX } from '../../projections/why/fleet-view.ts';
 import { LOAD } from '../../protocols/fleet/report.ts';
-import { COUNT, INDEX, pageOf, TIME } from './parts.ts';
+import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { pageOf } from './parts.ts';
 import { WorkItem } from './work.ts';
 
 export type { Alert };

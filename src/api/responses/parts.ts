@@ -6,17 +6,8 @@
  * bundle.
  */
 import { z } from 'zod';
+import { INDEX, OBJECT, TOKEN } from '../../projections/state-machine/fields.ts';
 import { PROBLEMS, type ProblemCode } from '../wire/problem.ts';
-
-/** A log index. 0 is the position before the first entry. */
-export const INDEX = z.int().min(0);
-/** Milliseconds since 1970. */
-export const TIME = z.number();
-export const COUNT = z.int().min(0);
-/** A fencing token. It is below 2^53, so every JSON parser reads it exactly. */
-export const TOKEN = z.int().min(0);
-/** A JSON object with user-defined fields. */
-export const OBJECT = z.record(z.string(), z.unknown());
 
 /** Returns the schema for one page of a list. */
 export function pageOf<Item extends z.ZodType>(

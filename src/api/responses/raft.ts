@@ -1,6 +1,6 @@
 /** Response schemas for consensus: roles, members, peers and links. */
 import { z } from 'zod';
-import { COUNT, INDEX, TIME } from './parts.ts';
+import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
 
 export const Role = z
   .enum(['leader', 'follower', 'candidate', 'learner', 'stopped', 'removed'])

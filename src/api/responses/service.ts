@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { LEVELS, TRAFFIC } from '../../log/format/traffic.ts';
 import { Snapshots } from './log.ts';
-import { COUNT, INDEX, TIME } from './parts.ts';
+import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
 import { Divergence, History, Link, Peer, Removal, Role } from './raft.ts';
 
 export const Health = z

@@ -5,17 +5,8 @@ import { TOTALS as TOTAL_NAMES } from '../../projections/work-queue/items/queues
 import { ON_DEPENDENCY_FAILURE } from '../../projections/work-queue/items/work-item.ts';
 import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { WorkProgress } from './output.ts';
-import {
-  COUNT,
-  INDEX,
-  ItemRefusal,
-  OBJECT,
-  pageOf,
-  TIME,
-  TOKEN,
-  Written,
-  writtenWith,
-} from './parts.ts';
+import { COUNT, INDEX, OBJECT, TIME, TOKEN } from '../../projections/state-machine/fields.ts';
+import { ItemRefusal, pageOf, Written, writtenWith } from './parts.ts';
 
 const NAMES = z.array(z.string());
 

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { Milliseconds } from '../../base/time.ts';
 import { timestampOf } from '../../log/format/frame.ts';
 import { readCounts, TimelineReader } from '../../projections/history/activity-queries.ts';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { NODES } from '../../projections/nodes/node-table.ts';
 import { isMachine } from '../../projections/why/fleet-alerts.ts';
 import type { Group } from '../../protocols/group/group.ts';

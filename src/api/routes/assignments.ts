@@ -3,7 +3,7 @@
  * the job is placed on the best eligible candidate.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import {
   assignmentStatistics,
   assignmentView,

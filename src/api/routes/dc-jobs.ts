@@ -1,6 +1,6 @@
 /** HTTP endpoints that read jobs inside a datacenter. Managers write them through `POST /v1/commands`. */
 import { dcJobView, listDcJobs, listWorkflows } from '../../projections/dc-jobs/dc-job-queries.ts';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { DcJob, DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { list, LIST } from '../endpoint/list.ts';

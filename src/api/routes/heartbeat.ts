@@ -1,6 +1,6 @@
 /** `POST /v1/nodes/{node_id}/heartbeat` receives liveness and load reports from nodes that have no log. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import type { HeartbeatResult } from '../../protocols/fleet/fleet.ts';
 import { REPORT } from '../../protocols/fleet/report.ts';
 import { INVITATION } from '../../protocols/swim/invitation.ts';

@@ -9,7 +9,7 @@ import {
   listWorkflowResults,
 } from '../../projections/jobs/job-queries.ts';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { listDatacenters } from '../../projections/nodes/datacenters.ts';
 import {
   Datacenters,

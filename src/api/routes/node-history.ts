@@ -23,7 +23,8 @@ import type {
 import type { BenchFacts } from '../../projections/work-queue/holders/bench.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
-import { INDEX, pageOf, TIME } from '../responses/parts.ts';
+import { INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { pageOf } from '../responses/parts.ts';
 import { ok, type Reply } from '../endpoint/endpoint.ts';
 import { CURSOR, cursorOf, LIMIT } from '../endpoint/fields.ts';
 import { notFound } from '../endpoint/query.ts';

@@ -1,13 +1,13 @@
 /** HTTP endpoints for fleet nodes. Nodes are registered and drained through `POST /v1/commands`. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { COUNT, IDENTIFIER, INDEX, TIME } from '../../projections/state-machine/fields.ts';
 import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';
 import { type Load, LOAD, loadScore } from '../../protocols/fleet/report.ts';
-import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
+import { pageOf } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { HEARTBEAT } from './heartbeat.ts';
 import { list, LIST } from '../endpoint/list.ts';

@@ -1,5 +1,5 @@
 /** HTTP endpoints that read, configure, pause, resume and purge queues. */
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { Queue, QueuePage, WorkPurged } from '../responses/work.ts';
 import { listQueues, queueView } from '../../projections/work-queue/queries.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';

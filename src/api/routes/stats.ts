@@ -1,11 +1,10 @@
 /** The HTTP endpoint for job statistics. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { COUNT, IDENTIFIER, TIME } from '../../projections/state-machine/fields.ts';
 import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
 import { checkTimestamp } from '../validation/times.ts';
 import { parseDuration } from '../../base/quantities.ts';
 import { INDEX } from '../endpoint/fields.ts';
-import { COUNT, TIME } from '../responses/parts.ts';
 import { validationProblem } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';

@@ -4,7 +4,8 @@ import { listTraining, trainingView } from '../../projections/training/training-
 import { CONFIG, THRESHOLDS } from '../../projections/training/training-table.ts';
 import { type TablesAt, TRAINING_STATES } from '../../projections/training/trigger.ts';
 import type { Group } from '../../protocols/group/group.ts';
-import { COUNT, INDEX, OBJECT, pageOf, TIME } from '../responses/parts.ts';
+import { COUNT, INDEX, OBJECT, TIME } from '../../projections/state-machine/fields.ts';
+import { pageOf } from '../responses/parts.ts';
 import { Requirements } from '../responses/work.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';

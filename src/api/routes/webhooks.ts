@@ -8,7 +8,8 @@ import {
   webhookView,
 } from '../../projections/webhooks/webhook-queries.ts';
 import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
-import { COUNT, INDEX, pageOf, TIME } from '../responses/parts.ts';
+import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { pageOf } from '../responses/parts.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST } from '../endpoint/list.ts';

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { findNearest } from '../../base/nearest.ts';
 import { parseList } from '../../base/quantities.ts';
 import { expandStatuses, isStatusName, STATUS_NAMES } from '../../base/work-statuses.ts';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { LABEL } from '../../projections/placement/claim-filter.ts';
 import {
   listDependencies,

@@ -10,7 +10,7 @@
  * ```
  */
 import type { Milliseconds } from '../../base/time.ts';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { STOPPING } from '../endpoint/call-router.ts';

@@ -10,7 +10,7 @@
  */
 import { z } from 'zod';
 import type { Milliseconds } from '../../base/time.ts';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { Verdicts, WorkVerdict } from '../../projections/work-queue/items/verdicts.ts';
 import { BATCH_MAX } from '../../projections/work-queue/items/work-item.ts';
 import {

@@ -1,6 +1,6 @@
 /** HTTP endpoints that add, list and claim work items and report their results. */
 import { randomUUID } from 'node:crypto';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { WorkAdded, WorkChanged, WorkExtended, WorkItem, WorkStats } from '../responses/work.ts';
 import { workStats, workView } from '../../projections/work-queue/queries.ts';
 import { explainWork } from '../../projections/why/explain.ts';

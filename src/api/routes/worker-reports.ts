@@ -1,6 +1,6 @@
 /** The routes over which a worker reports progress and serves output. None of them writes to the log. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { isGranted, WORK } from '../../projections/work-queue/items/work-table.ts';
 import {
   type Endpoint,

@@ -14,7 +14,7 @@
  * start nor end the job.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,

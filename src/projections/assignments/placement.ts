@@ -6,7 +6,7 @@
  * placement can be explained later.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
 import type { TableDefinition } from '../tables/table.ts';

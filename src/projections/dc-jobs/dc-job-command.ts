@@ -8,7 +8,7 @@ import { type ClaimKey, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
 import { checkToken } from '../jobs/claims.ts';
 import { checkLegal, isEnd, type JobStatus, type State } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Refusal } from '../state-machine/outcome.ts';
 import {
   command,

@@ -13,7 +13,7 @@ import { claimKey, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { claim, release } from '../jobs/claims.ts';
 import { ADDRESS, BOUNDED_JSON, isBounded } from '../jobs/job-command.ts';
 import { isForward, JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   type Decision,

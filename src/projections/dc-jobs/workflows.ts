@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { BOUNDED_JSON } from '../jobs/job-command.ts';
 import { assert } from '../../base/assert.ts';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import type { Decision, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
 import { TEXT } from '../work-queue/items/work-item.ts';

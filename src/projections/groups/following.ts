@@ -7,7 +7,7 @@ import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
 import { stopParts } from '../dc-jobs/parts.ts';
 import { JOB_STATUSES } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import {
   command,
   projection,

@@ -12,7 +12,7 @@ import { z } from 'zod';
 import { isStopped } from '../dc-jobs/parts.ts';
 import { JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
 import { type JobRow, JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import {
   command,
   type FoldsOf,

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
 

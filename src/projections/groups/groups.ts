@@ -19,7 +19,7 @@ import { z } from 'zod';
 import { isStopped } from '../dc-jobs/parts.ts';
 import { NEEDS_VERSION_3 } from '../jobs/job-command.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,

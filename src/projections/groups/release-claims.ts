@@ -7,7 +7,7 @@
  */
 import { z } from 'zod';
 import { DC_JOBS, dcJobKey } from '../dc-jobs/dc-job-table.ts';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { command, type ReadonlyTables, type RuleContext } from '../state-machine/projection.ts';
 import { claimKey, type ClaimRow, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { emitRelease } from '../jobs/claims.ts';

@@ -1,6 +1,6 @@
 /** Commands for the claims on a job: its leading gate, its manager in each datacenter, and datacenter leases. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Decision, RuleContext } from '../state-machine/projection.ts';
 import { claimKey, gateLeader, JOB_CLAIMS } from './claim-table.ts';
 import { claim, emitRelease, release } from './claims.ts';

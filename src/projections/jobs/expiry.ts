@@ -1,7 +1,7 @@
 /** The duties that record the ends of gate sessions and of datacenter leases, since rules version 3. */
 import { z } from 'zod';
 import { type Grant, grantExpiresAt, isGrantExpired } from '../state-machine/grants.ts';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import {
   command,
   type Due,

@@ -10,7 +10,7 @@
  * renew the old datacenter leases. `gate-sessions.ts` describes what the end of a session releases.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,

@@ -1,7 +1,7 @@
 /** Shared schemas and checks for job commands. Each command names a job and is checked against its state first. */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Refusal } from '../state-machine/outcome.ts';
 import {
   command,

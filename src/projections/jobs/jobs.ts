@@ -5,7 +5,7 @@
  * Deleting a job also deletes its claims and results. `job-states.ts` lists the legal commands for each state.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   type Decision,

@@ -11,7 +11,7 @@
  * Any other token is rejected as `stale-token`.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { claimKey, type ClaimRow, gateLeader, heldClaim, JOB_CLAIMS } from './claim-table.ts';
 import { claim, refuseStaleToken, checkTokenIssued } from './claims.ts';

@@ -1,6 +1,6 @@
 /** Commands and folds for job results. Each datacenter reports once, and the last report ends the job. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import { refuse, refuseFor, type Refusal, type RefusalReason } from '../state-machine/outcome.ts';
 import type { Decision, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
 import { gateLeader } from './claim-table.ts';

@@ -1,6 +1,6 @@
 /** The schema, checks and row update of `set_job`. Omitted fields keep their values. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import type { Moment } from '../state-machine/projection.ts';
 import { BOUNDED_JSON, ERRORS, checkJobState, JOB } from './job-command.ts';

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { grantExpiresAt, isGrantExpired } from '../state-machine/grants.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Moment } from '../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';

@@ -23,7 +23,8 @@
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import { secondsUntil, grantExpiresAt } from '../state-machine/grants.ts';
-import { TOKEN } from '../state-machine/identifier.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { TOKEN } from '../state-machine/fields.ts';
 import { refuse, type Refusal, type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
@@ -81,22 +82,29 @@ const REFUSALS = {
   lost: { code: 'stale-token', detail: 'nobody holds the lock any more', remedy: ACQUIRE_AGAIN },
 } satisfies Record<string, RefusalReason>;
 
-type LockHolder = Pick<LockRow, 'name' | 'owner' | 'token'>;
+const COLUMN = LOCKS.schema.shape;
+const HOLDER = { name: COLUMN.name, owner: COLUMN.owner, token: COLUMN.token };
 
-type Facts =
-  | LineFacts
-  | ({
-      readonly type: 'lock_acquired';
-      readonly deadline_at: number;
-      readonly lease_ms: number;
-      readonly lock_delay_ms: number;
-      readonly acquired_count: number;
-    } & LockHolder)
-  | ({ readonly type: 'lock_renewed'; readonly deadline_at: number } & LockHolder)
-  | ({ readonly type: 'lock_released' } & LockHolder)
-  | ({ readonly type: 'lock_delayed'; readonly blocked_until: number } & LockHolder)
-  /** The lease and any lock delay have ended, so the lock is free. */
-  | ({ readonly type: 'lock_expired' } & LockHolder);
+const FACTS = {
+  lock_acquired: fact('An owner acquired a lock.', {
+    ...HOLDER,
+    deadline_at: COLUMN.deadline_at,
+    lease_ms: COLUMN.lease_ms,
+    lock_delay_ms: COLUMN.lock_delay_ms,
+    acquired_count: COLUMN.acquired_count,
+  }),
+  lock_renewed: fact('The holder renewed its lock.', {
+    ...HOLDER,
+    deadline_at: COLUMN.deadline_at,
+  }),
+  lock_released: fact('The holder released its lock.', HOLDER),
+  lock_delayed: fact('The lease of a lock ended, and its lock delay began.', {
+    ...HOLDER,
+    blocked_until: COLUMN.blocked_until.unwrap(),
+  }),
+  lock_expired: fact('The lease and any lock delay ended, so the lock is free.', HOLDER),
+};
+type Facts = FactOf<typeof FACTS> | LineFacts;
 
 const acquireSchema = LOCKS.schema.pick({ name: true, owner: true }).extend({
   ttl_seconds: z
@@ -350,6 +358,7 @@ export const locks = projection<Facts>({
     }),
     ...LINE_COMMANDS,
   },
+  facts: FACTS,
   folds: {
     ...LINE_FOLDS,
     // The fields are listed explicitly, as in `copyLockRow`, because an object spread takes five times as long.

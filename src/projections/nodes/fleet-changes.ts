@@ -1,6 +1,6 @@
 /** The last join, death or departure of each node, since rules version 3. Other groups copy these rows into their logs. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import {
   DUTIES_MAX,
   type Moment,

@@ -11,7 +11,7 @@
  */
 import { z } from 'zod';
 import { GPU_MODEL } from '../placement/gpu-power.ts';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import {
   command,

@@ -1,6 +1,6 @@
 /** The schema with which a worker describes itself in a claim, and the parts that it shares with work items. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { GPU_MODEL } from './gpu-power.ts';
 
 export const LIST_MAX = 100;

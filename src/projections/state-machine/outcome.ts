@@ -82,12 +82,21 @@ export function refuse(
     : { kind: 'refused', code, detail, about };
 }
 
-/** A refusal with a fixed text, declared together with its remedy. List it in the `refusals` of its projection. */
-export interface RefusalReason extends Pick<Refusal, 'code' | 'detail'> {
+/** A refusal, declared together with its remedy. List it in the `refusals` of its projection. */
+export interface RefusalReason {
+  readonly code: RefusalCode;
+  /** The recorded text. Each `%s` stands for a value. */
+  readonly detail: string;
   /** Advice for the caller, which the API appends to the detail. It is not recorded, so any release may change it. */
   readonly remedy: string;
 }
 
-export function refuseFor({ code, detail }: RefusalReason, about?: Refusal['about']): Refusal {
-  return refuse(code, detail, about);
+/** @param values one for each `%s` in the detail */
+export function refuseFor(
+  { code, detail }: RefusalReason,
+  about?: Refusal['about'],
+  ...values: (string | number)[]
+): Refusal {
+  const text = detail.replaceAll('%s', () => String(values.shift()));
+  return refuse(code, text, about);
 }

@@ -16,6 +16,7 @@
  */
 import type { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
+import type { FactDeclarations } from './facts.ts';
 import type { Fact, Refusal, RefusalReason } from './outcome.ts';
 import type { ReadonlyTable, TableDefinition, WritableTable } from '../tables/table.ts';
 import type { TermStart } from './term-start.ts';
@@ -138,6 +139,7 @@ export interface Projection {
   readonly summary: string;
   readonly tables: readonly TableDefinition<unknown>[];
   readonly commands: Readonly<Record<string, CommandRule>>;
+  readonly facts?: FactDeclarations;
   readonly folds: Readonly<Record<string, Fold>>;
   readonly due: (tables: ReadonlyTables, moment: Moment) => Due;
   /**
@@ -206,6 +208,7 @@ interface ProjectionSpec<Facts extends Fact> {
   // Each table has its own row type, which is recovered by using the definition as a typed key.
   readonly tables: readonly TableDefinition<never>[];
   readonly commands: Readonly<Record<string, CommandRule>>;
+  readonly facts?: FactDeclarations;
   readonly folds: FoldsOf<Facts>;
   readonly due?: (tables: ReadonlyTables, moment: Moment) => Due;
   readonly closed?: (tables: ReadonlyTables) => Refusal | undefined;

@@ -6,7 +6,7 @@
  * merged by adding counts. The format is also readable in the log.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import {
   command,
   type Decision,

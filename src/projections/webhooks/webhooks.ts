@@ -6,7 +6,7 @@
  * (`api/endpoint/proposal.ts`).
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import { refuse } from '../state-machine/outcome.ts';
 import {
   command,

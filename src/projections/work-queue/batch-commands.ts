@@ -1,6 +1,6 @@
 /** Commands that retry or cancel many items in one entry, with one result for each. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/identifier.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
 import type { Refusal } from '../state-machine/outcome.ts';
 import { command, type Decision, type RuleContext } from '../state-machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';

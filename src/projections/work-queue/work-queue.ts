@@ -18,7 +18,7 @@
  * A claim's fencing token is the token of the entry that granted it. The token and the item's id identify the grant.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/identifier.ts';
+import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import {
   command,
   DUTIES_MAX,

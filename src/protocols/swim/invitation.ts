@@ -3,7 +3,7 @@
  * response. Cluster nodes request a seed from each other.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/identifier.ts';
+import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import type { NodeRpc } from '../transport/router.ts';
 import { ADDRESS_PATTERN } from './core/codec.ts';
 import {

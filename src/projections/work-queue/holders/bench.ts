@@ -12,7 +12,7 @@
  * sound and are never completed, so they neither slow nor bench the fleet.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../state-machine/identifier.ts';
+import { IDENTIFIER } from '../../state-machine/fields.ts';
 import { refuse } from '../../state-machine/outcome.ts';
 import {
   command,

@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { LABEL, LIST_MAX, MILLI } from '../../placement/claim-filter.ts';
 import { GPU_MODEL } from '../../placement/gpu-power.ts';
-import { IDENTIFIER } from '../../state-machine/identifier.ts';
+import { IDENTIFIER } from '../../state-machine/fields.ts';
 
 /** The maximum number of items in one batch, renewal or purge. */
 export const BATCH_MAX = 1000;

@@ -1,6 +1,6 @@
 /** The machines that keep their freed resources for an item. `reservations.ts` has the rules. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../state-machine/identifier.ts';
+import { IDENTIFIER } from '../../state-machine/fields.ts';
 import type { ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../../tables/define-table.ts';
 
