@@ -12,7 +12,7 @@ import {
   type Target,
 } from '../protocols/transport/address.ts';
 import { SETTINGS, type SettingValues } from './settings.ts';
-import type { SettingError } from './sources.ts';
+import type { SettingError } from './setting.ts';
 import { type ConfiguredPeer, hasScheme, RAFT_PORT } from './values.ts';
 
 export interface ClusterConfig {

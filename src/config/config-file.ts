@@ -5,12 +5,8 @@
 import { z } from 'zod';
 import { type JsonMember, membersOf, describeSyntaxError } from '../base/json-errors.ts';
 import { isSettingName, type SettingName, SETTINGS } from './settings.ts';
-import {
-  type SettingError,
-  type RawSetting,
-  type SettingSource,
-  unknownSetting,
-} from './sources.ts';
+import type { SettingError } from './setting.ts';
+import { type RawSetting, type SettingSource, unknownSetting } from './sources.ts';
 import { fromEnvFile, isEnvFile } from './env-file.ts';
 import type { TextFile } from './text-file.ts';
 import { isList } from './values.ts';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import type { z } from 'zod';
+import type { SettingError } from './setting.ts';
 import {
-  type SettingError,
   fromEnvironment,
   fromFlags,
   fromDefaults,

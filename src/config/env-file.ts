@@ -6,7 +6,8 @@
 import { lineAt } from '../base/json-errors.ts';
 import { legacyNamesOf } from './legacy-variables.ts';
 import { LEGACY_PREFIX, PREFIX, SETTING_NAMES } from './settings.ts';
-import { fromEnvironment, type SettingError, type SettingSource } from './sources.ts';
+import type { SettingError } from './setting.ts';
+import { fromEnvironment, type SettingSource } from './sources.ts';
 import type { TextFile } from './text-file.ts';
 
 const NAME = String.raw`^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=`;

@@ -1,8 +1,7 @@
 /** Settings of the mode `etcd`, in which an etcd cluster orders the entries. `docs/etcd.md` describes it. */
 import type { Milliseconds } from '../base/time.ts';
 import { formatEndpoint } from '../protocols/transport/address.ts';
-import { type Setting, setting } from './setting.ts';
-import type { SettingError } from './sources.ts';
+import { type Setting, setting, type SettingError } from './setting.ts';
 import { bytes, duration, list, parseHost, path, reader } from './values.ts';
 
 const CLIENT_PORT = 2379;

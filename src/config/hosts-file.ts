@@ -15,7 +15,7 @@
 import { LineCounter, parseDocument } from 'yaml';
 import type { z } from 'zod';
 import { distance } from '../base/nearest.ts';
-import type { SettingError } from './sources.ts';
+import type { SettingError } from './setting.ts';
 import type { TextFile } from './text-file.ts';
 import { count, flag, host, identifier, identifiers, parseHost } from './values.ts';
 

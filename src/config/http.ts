@@ -4,7 +4,7 @@
  */
 import { isLoopback } from '../protocols/transport/address.ts';
 import { SETTINGS, type SettingName, type SettingValues } from './settings.ts';
-import type { SettingError } from './sources.ts';
+import type { SettingError } from './setting.ts';
 import type { HttpTlsFiles } from './tls-files.ts';
 
 export interface HttpConfig {

@@ -10,7 +10,8 @@ import { VOTERS_MAX } from '../protocols/engine.ts';
 import { formatEndpoint, isLoopback, parseAddress } from '../protocols/transport/address.ts';
 import type { Host, HostsFile } from './hosts-file.ts';
 import { type SettingName, SETTINGS, type SettingValues } from './settings.ts';
-import { findRaw, peek, type SettingError, type SettingSource, sourceOf } from './sources.ts';
+import type { SettingError } from './setting.ts';
+import { findRaw, peek, type SettingSource, sourceOf } from './sources.ts';
 import { HTTP_PORT } from './values.ts';
 
 type Sources = readonly SettingSource[];

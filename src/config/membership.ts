@@ -4,8 +4,7 @@ import { ADDRESSES_MAX } from '../protocols/swim/core/messages.ts';
 import type { SwimTiming } from '../protocols/swim/core/swim.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
 import { SWIM_PORT } from './gossip-port.ts';
-import { setting } from './setting.ts';
-import type { SettingValues } from './settings.ts';
+import { setting, type ValuesOf } from './setting.ts';
 import {
   count,
   duration,
@@ -159,25 +158,25 @@ export interface MembershipConfig {
  * Builds the membership configuration. Raises the peer timeout to at least two heartbeats, so that one lost heartbeat
  * does not mark a node dead. Migrated fleets often set an interval without a matching timeout.
  */
-export function membershipOf(said: SettingValues): MembershipConfig {
-  const heartbeatMs = said.P2P_HEARTBEAT_INTERVAL;
+export function membershipOf(values: ValuesOf<typeof MEMBERSHIP_SETTINGS>): MembershipConfig {
+  const heartbeatMs = values.P2P_HEARTBEAT_INTERVAL;
   return Object.freeze({
     heartbeatMs,
-    peerTimeoutMs: Math.max(said.PEER_TIMEOUT, 2 * heartbeatMs),
-    loadMax: said.LOAD_MAX_FOR_NEW_JOBS,
-    swim: swimOf(said),
+    peerTimeoutMs: Math.max(values.PEER_TIMEOUT, 2 * heartbeatMs),
+    loadMax: values.LOAD_MAX_FOR_NEW_JOBS,
+    swim: swimOf(values),
   });
 }
 
-function swimOf(said: SettingValues): SwimConfig {
-  const interval_ms = said.SWIM_GOSSIP_INTERVAL;
+function swimOf(values: ValuesOf<typeof MEMBERSHIP_SETTINGS>): SwimConfig {
+  const interval_ms = values.SWIM_GOSSIP_INTERVAL;
   return Object.freeze({
-    mode: said.SWIM_ENABLED ? said.MEMBERSHIP_MODE : 'http',
-    host: said.SWIM_HOST,
-    port: said.SWIM_PORT,
-    addresses: said.SWIM_ADDRESSES ?? [],
-    preferPublic: said.PREFER_PUBLIC,
-    relayPeers: said.RELAY_PEERS ?? [],
-    timing: { interval_ms, suspicion_ms: Math.max(said.SWIM_SUSPICION_TIMEOUT, 3 * interval_ms) },
+    mode: values.SWIM_ENABLED ? values.MEMBERSHIP_MODE : 'http',
+    host: values.SWIM_HOST,
+    port: values.SWIM_PORT,
+    addresses: values.SWIM_ADDRESSES ?? [],
+    preferPublic: values.PREFER_PUBLIC,
+    relayPeers: values.RELAY_PEERS ?? [],
+    timing: { interval_ms, suspicion_ms: Math.max(values.SWIM_SUSPICION_TIMEOUT, 3 * interval_ms) },
   });
 }

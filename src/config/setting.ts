@@ -18,6 +18,20 @@ export interface Setting<Value> {
   readonly inCluster?: string;
 }
 
+/** The parsed values of a table of settings. */
+export type ValuesOf<Settings> = {
+  readonly [Name in keyof Settings]: Settings[Name] extends Setting<infer Value> ? Value : never;
+};
+
+export interface SettingError {
+  /** The name as the user wrote it. */
+  readonly name: string;
+  /** The error text, phrased to follow the name in a sentence. */
+  readonly problem: string;
+  /** An example of correct usage, or '' if there is no suggestion. */
+  readonly example: string;
+}
+
 export function setting<Value>(row: Setting<Value>): Setting<Value> {
   return row;
 }

@@ -9,7 +9,7 @@ import { HTTP_SETTINGS } from './http-settings.ts';
 import { CONSENSUS_SETTINGS } from './consensus.ts';
 import { ETCD_SETTINGS } from './etcd.ts';
 import { MEMBERSHIP_SETTINGS } from './membership.ts';
-import { type Setting as Row, setting } from './setting.ts';
+import { type Setting as Row, setting, type ValuesOf } from './setting.ts';
 import {
   addresses,
   bytes,
@@ -311,11 +311,7 @@ export const SETTINGS = {
 };
 
 export type SettingName = keyof typeof SETTINGS;
-export type SettingValues = {
-  readonly [Name in SettingName]: (typeof SETTINGS)[Name] extends Setting<infer Value>
-    ? Value
-    : never;
-};
+export type SettingValues = ValuesOf<typeof SETTINGS>;
 
 /** All setting names, in table order. */
 export const SETTING_NAMES = Object.keys(SETTINGS) as readonly SettingName[];

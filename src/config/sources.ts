@@ -19,16 +19,8 @@ import {
   LEGACY_PREFIX,
   flagOf,
 } from './settings.ts';
+import type { SettingError } from './setting.ts';
 import { unquote, withoutComment } from './env-value.ts';
-
-export interface SettingError {
-  /** The name as the user wrote it. */
-  readonly name: string;
-  /** The error text, phrased to follow the name in a sentence. */
-  readonly problem: string;
-  /** An example of correct usage, or '' if there is no suggestion. */
-  readonly example: string;
-}
 
 /** The unparsed value of a setting from one source. */
 export interface RawSetting {

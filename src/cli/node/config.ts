@@ -20,13 +20,8 @@ import {
   type SettingName,
   SETTINGS,
 } from '../../config/settings.ts';
-import {
-  findRaw,
-  peek,
-  type SettingError,
-  type SettingSource,
-  sourceOf,
-} from '../../config/sources.ts';
+import type { SettingError } from '../../config/setting.ts';
+import { findRaw, peek, type SettingSource, sourceOf } from '../../config/sources.ts';
 import { findUndecodableLine, type TextFile, textOf } from '../../config/text-file.ts';
 import { flag as SWITCH, isList, path as PATH } from '../../config/values.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
