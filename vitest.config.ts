@@ -1,14 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { BudgetSequencer, skipAfter } from './test/time-budget.ts';
 
-/**
- * There are two sets of tests. `npm test` runs `unit`: what a change must pass, in a few minutes.
- * `npm run test:deep` runs `deep`: real processes under faults, simulated clusters, the package, and whatever else
- * takes long.
- *
- * A test file is deep if it lies in one of these folders or is named `*.deep.test.ts`. Every other one is a unit test.
- */
+// CONTRIBUTING.md describes the three sets of tests. A file that is neither `deep` nor `release` is a unit test.
+const RELEASE = ['test/**/*.release.test.ts'];
 const DEEP = ['test/{end-to-end,faults,package,simulation}/**/*.test.ts', 'test/**/*.deep.test.ts'];
 
 /** Unit tests with properties, of which `npm test` tries a few cases and the deep tests all (`test/property-runs.ts`). */
@@ -19,7 +13,7 @@ const PROPERTIES = [
   'test/projections/work-queue/{laws,claim-order}.test.ts',
 ];
 
-const IN_BOTH = {
+const SHARED = {
   // Packages are imported as Node imports them, not as bundlers do.
   deps: { interopDefault: false },
   // Many tests wait for time-outs and elections. One more worker than cores uses that time.
@@ -29,17 +23,19 @@ const IN_BOTH = {
   expect: { poll: { timeout: 120_000 } },
 };
 
+const LONG = { ...SHARED, env: { TEST_RUNS: 'all' }, testTimeout: 1_200_000, hookTimeout: 180_000 };
+
 export default defineConfig({
   test: {
     reporters: ['default', './test/closing-line.ts'],
-    sequence: { sequencer: BudgetSequencer },
     projects: [
       {
         test: {
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: DEEP,
-          ...IN_BOTH,
+          exclude: [...DEEP, ...RELEASE],
+          ...SHARED,
+          setupFiles: [...SHARED.setupFiles, 'test/roomy-disk.ts'],
           // Files that share a worker share its modules. Loading them anew took a third of the time.
           isolate: false,
           // A busy machine may take minutes for what usually takes seconds.
@@ -47,17 +43,8 @@ export default defineConfig({
           hookTimeout: 120_000,
         },
       },
-      {
-        plugins: [skipAfter(process.env['DEEP_DEADLINE'])],
-        test: {
-          name: 'deep',
-          include: [...DEEP, ...PROPERTIES],
-          env: { TEST_RUNS: 'all' },
-          ...IN_BOTH,
-          testTimeout: 1_200_000,
-          hookTimeout: 180_000,
-        },
-      },
+      { test: { name: 'deep', include: [...DEEP, ...PROPERTIES], exclude: RELEASE, ...LONG } },
+      { test: { name: 'release', include: RELEASE, ...LONG } },
     ],
   },
 });
