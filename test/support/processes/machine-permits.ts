@@ -4,7 +4,7 @@
  * them.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -16,6 +16,9 @@ export function lacks(...wanted: readonly (keyof typeof TRIALS)[]): boolean {
 }
 
 const TRIALS = {
+  '/proc': () => {
+    readFileSync('/proc/self/stat');
+  },
   'loop mounts': (folder: string) => {
     const image = join(folder, 'image');
     const directory = join(folder, 'directory');
