@@ -46,7 +46,6 @@ test('each operation has an id of its own, and each field and parameter a descri
     .filter(([object, path]) => isField(path) || 'in' in object)
     .filter(([{ description, $ref }]) => description === undefined && $ref === undefined)
     .map(([, path]) => path.join('/'));
-  // Describe a field in its schema, or in src/api/openapi/descriptions.ts if it means the same everywhere.
   expect(undescribed).toEqual([]);
 });
 

@@ -5,7 +5,6 @@
  * relative to the document root, so named schemas are moved to `components.schemas`.
  */
 import { z } from 'zod';
-import { FIELD_DESCRIPTIONS } from './descriptions.ts';
 
 export interface JsonSchema {
   readonly [keyword: string]: unknown;
@@ -69,7 +68,7 @@ function rewriteRefs(schema: JsonSchema): JsonSchema {
 
 function valueOf(keyword: string, value: unknown): unknown {
   if (keyword === 'properties')
-    return describeProperties(value as Readonly<Record<string, JsonSchema>>);
+    return rewriteProperties(value as Readonly<Record<string, JsonSchema>>);
   return DATA.has(keyword) ? value : rewriteNested(value);
 }
 
@@ -83,21 +82,12 @@ function referenceTo(reference: string): JsonSchema {
   return name.startsWith(UNNAMED) ? { $ref: undefined } : { $ref: COMPONENTS + name };
 }
 
-function describeProperties(
+function rewriteProperties(
   properties: Readonly<Record<string, JsonSchema>>,
 ): Readonly<Record<string, JsonSchema>> {
   return Object.fromEntries(
-    Object.entries(properties).map(([name, schema]) => [
-      name,
-      withDescription(name, rewriteRefs(schema)),
-    ]),
+    Object.entries(properties).map(([name, schema]) => [name, rewriteRefs(schema)]),
   );
-}
-
-/** Adds the default description for the field name, unless the schema has its own description. */
-export function withDescription(name: string, schema: JsonSchema): JsonSchema {
-  const description = schema.description ?? FIELD_DESCRIPTIONS[name];
-  return description === undefined ? schema : { ...schema, description };
 }
 
 /** Returns the alternatives of a schema (`anyOf` or `oneOf`). */

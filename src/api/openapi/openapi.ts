@@ -9,7 +9,7 @@ import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 import { renderDocsPage, PAGE_HEADERS } from './docs-page.ts';
 import { content, type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { exampleBody, exampleOfSample } from './examples.ts';
-import { type JsonSchema, JsonSchemas, withDescription } from './json-schemas.ts';
+import { type JsonSchema, JsonSchemas } from './json-schemas.ts';
 import { AREAS, areaOf, operationIdOf } from './operations.ts';
 import { BatchWritten, Commands } from '../responses/log.ts';
 import { WRITE_HEADERS } from '../endpoint/fields.ts';
@@ -109,7 +109,7 @@ class OperationBuilder {
     if (schema === undefined) return [];
     const { properties = {}, required = [] } = this.schemas.of(schema);
     return Object.entries(properties).map(([name, property]) => {
-      const { description, ...rest } = withDescription(name, property);
+      const { description, ...rest } = property;
       return {
         name,
         in: place,
