@@ -13,6 +13,7 @@ export interface Options {
   readonly bug?: string;
   readonly from: number;
   readonly to: number;
+  readonly every: number;
   readonly record?: true;
   readonly bugs?: true;
   readonly markdown?: true;
@@ -53,6 +54,12 @@ export function read(): Options {
     .option('--bug <number>', 'only mutations that make this bug')
     .option('--from <n>', 'go on with the nth mutation', whole, 1)
     .option('--to <n>', 'end with the nth mutation', whole, MUTATIONS.length)
+    .option(
+      '--every <n>',
+      'only every nth of the chosen mutations, starting with the first',
+      whole,
+      1,
+    )
     .option('--record', 'write down what noticed each, for the tier of builds')
     .option('--bugs', 'only say which bugs of others are known, and where each is on record')
     .option('--markdown', 'print tables for a page')
@@ -65,8 +72,10 @@ export function read(): Options {
   return options;
 }
 
-export function chosenBy({ from, to, only = '', bug }: Options): readonly Mutation[] {
-  return MUTATIONS.slice(from - 1, to).filter(
-    ({ name, bugs }) => name.includes(only) && (bug === undefined || bugs.includes(bug)),
-  );
+type Selection = Pick<Options, 'from' | 'to' | 'every' | 'only' | 'bug'>;
+
+export function chosenBy({ from, to, every, only = '', bug }: Selection): readonly Mutation[] {
+  return MUTATIONS.slice(from - 1, to)
+    .filter(({ name, bugs }) => name.includes(only) && (bug === undefined || bugs.includes(bug)))
+    .filter((_, position) => position % every === 0);
 }

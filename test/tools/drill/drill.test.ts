@@ -6,6 +6,7 @@ import { BUGS } from '../../../tools/drill/bugs.ts';
 import { type Catcher, recorded } from '../../../tools/drill/catchers.ts';
 import { isOfCore } from '../../../tools/drill/mutation.ts';
 import { MUTATIONS } from '../../../tools/drill/mutations.ts';
+import { chosenBy } from '../../../tools/drill/options.ts';
 
 const PROJECT = join(import.meta.dirname, '../../..');
 
@@ -59,6 +60,14 @@ test('what noticed each mutation is on record, for builds, and is still there', 
   const unknown = MUTATIONS.filter(({ excused }) => excused === undefined);
   expect(unknown.map(({ name }) => name).filter((name) => !catchers.has(name))).toEqual([]);
   expect([...catchers.values()].filter((catcher) => !isThere(catcher))).toEqual([]);
+});
+
+test('--every takes every nth of the mutations that the other options choose', () => {
+  expect(chosenBy({ from: 2, to: 8, every: 3 })).toEqual([1, 4, 7].map((at) => MUTATIONS[at]));
+  const votes = MUTATIONS.filter(({ name }) => name.includes('vote'));
+  const selection = { from: 1, to: MUTATIONS.length, only: 'vote' };
+  expect(chosenBy({ ...selection, every: 1 })).toEqual(votes);
+  expect(chosenBy({ ...selection, every: 2 }).slice(0, 2)).toEqual([votes[0], votes[2]]);
 });
 
 function isThere(catcher: Catcher): boolean {
