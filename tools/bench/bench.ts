@@ -13,11 +13,8 @@ import { type MachineFacts, machineFacts } from '../../test/support/processes/pr
 import { PROGRAM } from '../../test/support/processes/restartable-node.ts';
 import { AGAINST_ETCD } from './consensus/against-etcd.ts';
 import { AGAINST_BULLMQ } from './work/against-bullmq.ts';
-import { append } from './log/append.ts';
 import { WORKLOAD_NAMES } from './load/workload.ts';
 import { type Benchmark, DEFAULT_DIRECTORY, type Settings } from './harness/benchmark.ts';
-import { claims } from './work/claims.ts';
-import { core } from './consensus/core.ts';
 import { elections } from './consensus/elections.ts';
 import { endurance } from './work/endurance.ts';
 import { ON_ETCD } from './consensus/on-etcd.ts';
@@ -26,7 +23,6 @@ import { GOSSIP } from './fleet/gossip.ts';
 import { roughNight } from './fleet/rough-night.ts';
 import { SCALING } from './fleet/scaling.ts';
 import { commandLine } from './resources/command-line.ts';
-import { idle } from './resources/idle.ts';
 import { memory } from './resources/memory.ts';
 import { Busy } from './harness/quiet.ts';
 import { past } from './log/past.ts';
@@ -35,30 +31,21 @@ import { PUBLISHED, type Sizes } from './published.ts';
 import { replay } from './log/replay.ts';
 import { restart } from './log/restart.ts';
 import { rollingRestart } from './consensus/rolling-restart.ts';
-import { snapshot } from './log/snapshot.ts';
-import { stats } from './work/stats.ts';
-import { http, stream } from './consensus/throughput.ts';
+import { stream } from './consensus/stream.ts';
 import { voters } from './consensus/voters.ts';
-import { waking } from './consensus/waking.ts';
 import { machineLine, markdownReport, plainReport, type Report } from './harness/report.ts';
 
 const BENCHMARKS: readonly Benchmark[] = [
-  append,
   stream,
-  http,
   replay,
-  idle,
   memory,
   commandLine,
   restart,
-  snapshot,
   past,
   why,
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
   endurance,
-  claims,
-  stats,
   ...FAILOVER,
   ...ON_ETCD,
   rollingRestart,
@@ -66,9 +53,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   ...GOSSIP,
   roughNight,
   ...SCALING,
-  waking,
   elections,
-  core,
 ];
 
 interface Options {

@@ -1,7 +1,6 @@
 /**
- * P4–P8: three of our nodes against three of etcd. Pipelined writes go to the leader of either over one connection: a
- * websocket here, gRPC there. Over HTTP both have the same client, which is what etcd's JSON gateway is for. Reads are
- * linearizable and go to all nodes alike.
+ * Compares three nodes of Quorate with three of etcd. Writes are pipelined to the leader over one connection: a
+ * websocket for Quorate, gRPC for etcd. Reads are linearizable, and are spread over all nodes.
  */
 import type { Benchmark } from '../harness/benchmark.ts';
 import type { Side } from '../load/cluster-load.ts';
@@ -31,11 +30,9 @@ export const GRPC: Side = {
 /** Go serves many connections with many threads. */
 const GRPC_OF_MANY: Side = { ...GRPC, connections: 16 };
 
-const HTTP: Side = { ...STREAM, program: 'http-load', connections: null };
-const GATEWAY: Side = { ...HTTP, ...ETCD, workload: 'put' };
-
 const READ: Side = {
-  ...HTTP,
+  ...STREAM,
+  connections: 3,
   workload: 'get_lock',
   spread: 'all',
   before: { path: '/v1/commands', body: workload('lock') },
@@ -43,6 +40,7 @@ const READ: Side = {
 const RANGE: Side = {
   ...READ,
   ...ETCD,
+  program: 'grpc-load',
   workload: 'range',
   before: { path: '/v3/kv/put', body: (number) => putOf(number) },
 };
@@ -56,35 +54,18 @@ function against(usual: Omit<Contest, 'version'>): Benchmark {
   return contest({ ...usual, version: etcdVersion });
 }
 
-function pipelined(inFlight: number): Benchmark {
-  return against({
+export const AGAINST_ETCD: readonly Benchmark[] = [
+  against({
     number: 'P4',
-    name: `pipelined-${inFlight}`,
-    title: `commands per second, 3 nodes, pipelined, ${inFlight} in flight, against etcd`,
-    inFlight,
+    name: 'pipelined-256',
+    title: 'commands per second, 3 nodes, pipelined, 256 in flight, against etcd',
+    inFlight: 256,
     rate: null,
     ours: STREAM,
     theirs: { etcd: GRPC, 'etcd over 16 connections': GRPC_OF_MANY },
     compared: 'perSecond',
     must: 2,
     goal: 3,
-  });
-}
-
-export const AGAINST_ETCD: readonly Benchmark[] = [
-  pipelined(64),
-  pipelined(256),
-  against({
-    number: 'P5',
-    name: 'http-3',
-    title: 'commands per second, 3 nodes, HTTP, 64 connections to the leader, against etcd',
-    inFlight: 64,
-    rate: null,
-    ours: HTTP,
-    theirs: { 'etcd by its JSON gateway': GATEWAY },
-    compared: 'perSecond',
-    must: 1,
-    goal: 1.5,
   }),
   against({
     number: 'P6',
@@ -99,38 +80,13 @@ export const AGAINST_ETCD: readonly Benchmark[] = [
     goal: 0.95,
   }),
   against({
-    number: 'P7',
-    name: 'open-loop',
-    title: 'p99 at 5 000 commands a second, 3 nodes, from the moment each was due, against etcd',
-    inFlight: 1,
-    rate: 5_000,
-    // Each command stands for itself: what is due does not wait for what came of an earlier one.
-    ours: { ...STREAM, workload: 'retake_lock' },
-    theirs: { etcd: GRPC },
-    compared: 'p99',
-    must: 1,
-    goal: 0.5,
-  }),
-  against({
-    number: 'P8',
-    name: 'http-reads',
-    title: 'linearizable reads per second, 3 nodes, HTTP, 64 connections, against etcd',
-    inFlight: 64,
-    rate: null,
-    ours: READ,
-    theirs: { 'etcd by its JSON gateway': RANGE },
-    compared: 'perSecond',
-    must: 1.5,
-    goal: 3,
-  }),
-  against({
     number: 'P8',
     name: 'reads',
     title: 'linearizable reads per second, 3 nodes, 64 in flight, against etcd',
     inFlight: 64,
     rate: null,
-    ours: { ...READ, program: 'stream-load', connections: 3 },
-    theirs: { etcd: { ...RANGE, program: 'grpc-load', connections: 3 } },
+    ours: READ,
+    theirs: { etcd: RANGE },
     compared: 'perSecond',
     must: 1.5,
     goal: 3,

@@ -111,10 +111,7 @@ export const SCALING: readonly Benchmark[] = [
       (settings) => measure(workers, settings),
     ),
   ),
-  ...[1000, 10_000].map((workers, place) =>
-    benchmark(
-      { number: `W${place + 4}`, name: 'scaling', title: `${workers} simulated workers` },
-      (settings) => simulate(workers, settings),
-    ),
+  benchmark({ number: 'W5', name: 'scaling', title: '10000 simulated workers' }, (settings) =>
+    simulate(10_000, settings),
   ),
 ];

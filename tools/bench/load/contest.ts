@@ -18,7 +18,7 @@ export interface Contest extends Pressure {
   readonly theirs: Readonly<Record<string, Side>>;
   /** What they are. @throws where one of them is not installed */
   readonly version: () => string;
-  readonly compared: 'perSecond' | 'p50' | 'p99';
+  readonly compared: 'perSecond' | 'p50';
   readonly must: number;
   readonly goal: number;
 }
@@ -27,7 +27,6 @@ export interface Contest extends Pressure {
 const COMPARED: Readonly<Record<Contest['compared'], (round: ClusterRound) => number>> = {
   perSecond: ({ perSecond }) => perSecond,
   p50: ({ latencies }) => latencies.p50,
-  p99: ({ latencies }) => latencies.p99,
 };
 
 const COLUMNS: readonly (readonly [
@@ -66,12 +65,11 @@ function ratioOf(
 }
 
 function reportOf(contest: Contest, rounds: Readonly<Record<string, ClusterRound[]>>): Report {
-  const { number, name, title, inFlight, rate } = contest;
+  const { number, name, title, inFlight } = contest;
   const { Quorate: ours = [], ...theirs } = rounds;
   const all = Object.values(rounds).flat();
   const acknowledged = ours.reduce((sum, one) => sum + one.acknowledged, 0);
   const others = series(all.map((one) => one.others)).median;
-  const pressure = rate === null ? `${inFlight} in flight` : `${figure(rate)} a second`;
   return {
     number,
     name,
@@ -81,7 +79,7 @@ function reportOf(contest: Contest, rounds: Readonly<Record<string, ClusterRound
       ...Object.entries(rounds).flatMap(([who, side]) => figuresOf(who, side)),
     ],
     notes: [
-      `${contest.version()}; ${pressure}; others used ${figure(others)} of a core`,
+      `${contest.version()}; ${inFlight} in flight; others used ${figure(others)} of a core`,
       contest.ours.before === undefined
         ? `${figure(acknowledged)} acknowledged commands were looked up after ${ours.length} kills of the leader`
         : 'reads at all nodes alike',

@@ -1,11 +1,11 @@
-/** Load on etcd over gRPC: puts or linearizable ranges, so many in flight or so many a second. */
+/** Load on etcd over gRPC: puts or linearizable ranges, with a fixed number in flight. */
 import { GrpcConnection } from './grpc-connection.ts';
 import { LoadCounter, ordersReceived } from './load.ts';
 import { keyOf, valueOf } from './put.ts';
 import type { BenchCommand } from './workload.ts';
 
 const counter = new LoadCounter(await ordersReceived());
-const { urls, inFlight, rate, workload } = counter.orders;
+const { urls, inFlight, workload } = counter.orders;
 const PATH = workload === 'put' ? '/etcdserverpb.KV/Put' : '/etcdserverpb.KV/Range';
 
 /** Fields of bytes below 128, as protobuf has them: tag, length, value. */
@@ -35,20 +35,18 @@ function revisionOf(answer: Buffer): number {
   return number();
 }
 
-let [closed, turn] = [0, 0];
+let closed = 0;
 const connections = urls.map((url, place) => {
-  let open = 0;
   const connection: GrpcConnection = new GrpcConnection(url, PATH, {
     ready: () => {
-      if (rate !== null) return;
-      open = Math.floor((inFlight + urls.length - 1 - place) / urls.length);
-      for (let at = 0; at < open; at++) propose(connection, performance.now());
+      const open = Math.floor((inFlight + urls.length - 1 - place) / urls.length);
+      for (let at = 0; at < open; at++) propose(connection);
     },
     answered: (ref, message) => {
       if (message === undefined) counter.refused('the call failed');
       else counter.answered(ref, revisionOf(message));
       // The connection writes what a turn's answers led to at once.
-      if (rate === null) propose(connection, performance.now());
+      propose(connection);
     },
     closed: () => {
       closed += 1;
@@ -58,15 +56,10 @@ const connections = urls.map((url, place) => {
   return connection;
 });
 
-function propose(connection: GrpcConnection, due: number): void {
-  const { ref, command } = counter.next(due);
+function propose(connection: GrpcConnection): void {
+  const { ref, command } = counter.next();
   connection.call(ref, messageOf(command));
 }
 
 for (const connection of connections) connection.open();
 counter.runClock();
-if (rate !== null)
-  counter.keepRate(rate, (due) => {
-    for (const moment of due) propose(connections[turn++ % connections.length]!, moment);
-    for (const connection of connections) connection.flush();
-  });

@@ -12,7 +12,6 @@ export interface HttpRequest {
 const REQUESTS: Readonly<Record<string, (data: BenchCommand['data']) => HttpRequest>> = {
   get_lock: ({ name }) => ({ method: 'GET', path: `/v1/locks/${String(name)}`, body: '' }),
   put: (data) => posted('/v3/kv/put', encoded({ key: keyOf(data), value: valueOf(data) })),
-  range: (data) => posted('/v3/kv/range', encoded({ key: keyOf(data) })),
 };
 
 /** What an answer says: the index or revision, and the term of the leader that gave it. */

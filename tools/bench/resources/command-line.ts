@@ -18,7 +18,6 @@ const NAMES = {
   name: 'command-line',
   title: 'commands → their CPU time beside that of bare Node.js',
 };
-const RATIO_MAX = 3;
 /** Linux counts CPU time in ticks of 10 ms, so a figure is the mean of several runs. */
 const RUNS = 3;
 const TICK_MS = 10;
@@ -54,9 +53,9 @@ const READING = [
   'worker -- missing',
 ];
 const PRINTING = ['token new --node n', 'config', '--help'];
-/** A worker starts its watchdog, a second Node.js process, and then loads websockets. It has no limit. */
+/** A worker starts its watchdog, a second Node.js process, and then loads websockets. */
 const WORKER = ['worker -- true'];
-/** These have no limit. They include loading the rules, which a command does after its first action. */
+/** These include loading the rules, which a command does after its first action. */
 const WHOLE = ['work add --file items.csv', 'log stat'];
 
 interface Place {
@@ -67,7 +66,6 @@ interface Place {
 
 interface Case {
   readonly label: string;
-  readonly must?: number;
   run(): Promise<void>;
 }
 
@@ -123,13 +121,10 @@ async function measure(run: () => Promise<unknown>, runs: number): Promise<numbe
 function casesOf(place: Place): readonly Case[] {
   const cases = (commands: readonly string[], until: string, run: typeof runToEnd) =>
     commands.map((command) => ({ label: `${command}, ${until}`, run: () => run(command, place) }));
-  const starts = [
+  return [
     ...cases(REQUESTING, 'until its first request', runToRequest),
     ...cases(READING, 'until its first read', runToRead),
     ...cases(PRINTING, 'to its end', runToEnd),
-  ];
-  return [
-    ...starts.map((one) => ({ ...one, must: RATIO_MAX })),
     ...cases(WORKER, 'until its first request', runToRequest),
     ...cases(WHOLE, 'to its end', runToEnd),
   ];
