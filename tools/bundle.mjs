@@ -4,11 +4,9 @@
  * package is installed.
  *
  * The command is bundled because Node.js spends about a millisecond on each module, and a node has 700 of them.
- * It is bundled twice: as ES modules for a node and its view of the past, and for all other commands as the scripts that
- * `src/cli/precompiled.ts` describes. `bundled-libraries.mjs` decides which libraries are inside. The exported client
- * and other child processes use the compiler's output.
+ * `bundled-libraries.mjs` decides which libraries are inside. The exported client, the watchdog of a worker and the
+ * guard of a lock use the compiler's output.
  */
-import { execFile } from 'node:child_process';
 import {
   mkdirSync,
   readdirSync,
@@ -19,12 +17,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 import { build } from 'esbuild';
-import { Archive, SCRIPTS } from '../dist/cli/precompiled.js';
 import { bundledLibraries, licences, REQUIRE, withZodNamespace } from './bundled-libraries.mjs';
-import { toScripts } from './chunk-script.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 const SOURCE = join(ROOT, 'src');
@@ -32,16 +26,8 @@ const DIST = join(ROOT, 'dist');
 const PAGE_SOURCE = join(SOURCE, 'dashboard');
 const PAGE = join(DIST, 'api', 'page', 'assets', 'app.js');
 const COMMAND = join(DIST, 'cli', 'main.js');
-const PAST_MAIN = join(SOURCE, 'node', 'services', 'past-main.ts');
-const PRECOMPILED = join(DIST, 'precompiled');
 const CHUNKS = join(DIST, 'bundle');
-const PRECOMPILE = join(import.meta.dirname, 'precompile.mjs');
-const TOOLS = [
-  import.meta.filename,
-  join(import.meta.dirname, 'bundled-libraries.mjs'),
-  join(import.meta.dirname, 'chunk-script.mjs'),
-  PRECOMPILE,
-];
+const TOOLS = [import.meta.filename, join(import.meta.dirname, 'bundled-libraries.mjs')];
 
 function changedAt(path) {
   return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -87,100 +73,30 @@ function withOwnLocation(path, text) {
 
 function loadSource({ path }) {
   const source = readFileSync(path, 'utf8');
-  if (/^export (?:let|var) /m.test(source))
-    throw new Error(`${path} exports a variable, whose changes other chunks would not see`);
   return { contents: withOwnLocation(path, withZodNamespace(source)), loader: 'ts' };
 }
 
-const COMMAND_OPTIONS = {
-  absWorkingDir: ROOT,
-  bundle: true,
-  platform: 'node',
-  target: 'node20',
-  plugins: [
-    { name: 'sources', setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadSource) },
-    bundledLibraries,
-  ],
-  write: false,
-  logLevel: 'warning',
-};
-
-const AS_CHUNKS = { splitting: true, format: 'esm', banner: { js: REQUIRE } };
-
 async function bundleCommand() {
-  const { outputFiles, metafile } = await build({
-    ...COMMAND_OPTIONS,
-    ...AS_CHUNKS,
-    entryPoints: {
-      'cli/bundled-entry': join(SOURCE, 'cli', 'entry.ts'),
-      'node/services/past-main': PAST_MAIN,
-    },
+  const { outputFiles } = await build({
+    absWorkingDir: ROOT,
+    entryPoints: ['src/cli/main.ts', 'src/node/services/past-main.ts'],
     outdir: DIST,
     chunkNames: 'bundle/[name]-[hash]',
-    metafile: true,
-  });
-  const inputs = Object.keys(metafile.inputs).map((path) => join(ROOT, path));
-  const modules = inputs.filter((path) => path.startsWith(SOURCE + sep) && path !== PAST_MAIN);
-  await writeScripts(await splitByModule(modules));
-  writeFileSync(join(DIST, 'THIRD-PARTY-LICENSES.txt'), licences(ROOT));
-  const files = [...outputFiles, ...(await bundleLauncher())];
-  writeBundle(new Map(files.map(({ path, contents }) => [path, contents])));
-}
-
-/** The launcher shares no chunk with the program, so that a command loads one ES module. */
-async function bundleLauncher() {
-  const entry = { path: './bundled-entry.js', external: true };
-  const setup = (plugin) => plugin.onResolve({ filter: /^\.\/entry\.ts$/ }, () => entry);
-  const { outputFiles } = await build({
-    ...COMMAND_OPTIONS,
-    entryPoints: [join(SOURCE, 'cli', 'main.ts')],
-    outfile: COMMAND,
+    bundle: true,
+    splitting: true,
     format: 'esm',
-    plugins: [{ name: 'entry', setup }],
+    platform: 'node',
+    target: 'node20',
+    banner: { js: REQUIRE },
+    plugins: [
+      { name: 'sources', setup: (plugin) => plugin.onLoad({ filter: /\.ts$/ }, loadSource) },
+      bundledLibraries,
+    ],
+    write: false,
+    logLevel: 'warning',
   });
-  return outputFiles;
-}
-
-/** Returns the chunks for the scripts. Each module is an entry point, so that it gets a chunk and loads on its own. */
-async function splitByModule(modules) {
-  const nameFor = (path) => relative(SOURCE, path).replaceAll(sep, '.').replace(/\.ts$/, '');
-  const { outputFiles } = await build({
-    ...COMMAND_OPTIONS,
-    ...AS_CHUNKS,
-    entryPoints: modules.map((path) => ({ in: path, out: nameFor(path) })),
-    outdir: PRECOMPILED,
-  });
-  return outputFiles;
-}
-
-/** Writes the chunks as scripts. The old code caches go first, because V8 compares only the length of a script. */
-async function writeScripts(chunks) {
-  const isEntry = ({ path }) => Number(path === join(PRECOMPILED, 'cli.entry.js'));
-  const scripts = await toScripts(chunks.toSorted((one, other) => isEntry(other) - isEntry(one)));
-  rmSync(PRECOMPILED, { recursive: true, force: true });
-  mkdirSync(PRECOMPILED, { recursive: true });
-  const file = fileURLToPath(SCRIPTS);
-  writeFileSync(`${file}.new`, Archive.encode(scripts));
-  renameSync(`${file}.new`, file);
-}
-
-/** Adds the code caches for this version of V8, unless they exist. */
-async function addCaches() {
-  if (readdirSync(PRECOMPILED).some((name) => name.includes(process.versions.v8))) return;
-  await Promise.all([[], flagsOfShebang()].map(precompile));
-}
-
-/** The command also works without a cache, so a failure does not fail an installation. */
-async function precompile(flags) {
-  const options = { env: {}, timeout: 60_000 };
-  await promisify(execFile)(process.execPath, [...flags, PRECOMPILE], options).catch((error) =>
-    console.warn(`quorate will start more slowly, because precompiling failed: ${error.message}`),
-  );
-}
-
-function flagsOfShebang() {
-  const [shebang] = readFileSync(join(SOURCE, 'cli', 'main.ts'), 'utf8').split('\n');
-  return shebang.match(/--\S+/g) ?? [];
+  writeFileSync(join(DIST, 'THIRD-PARTY-LICENSES.txt'), licences(ROOT));
+  writeBundle(new Map(outputFiles.map(({ path, contents }) => [path, contents])));
 }
 
 /**
@@ -200,5 +116,7 @@ function writeBundle(files) {
 }
 
 if (isStale(PAGE, PAGE_SOURCE)) await bundlePage();
-if (isStale(COMMAND, SOURCE) || changedAt(PRECOMPILED) === 0) await bundleCommand();
-await addCaches();
+if (isStale(COMMAND, SOURCE)) await bundleCommand();
+// A checkout in which 0.3.0 was built still has these, and `npm pack` would include them.
+for (const name of ['precompiled', 'cli/bundled-entry.js'])
+  rmSync(join(DIST, name), { recursive: true, force: true });

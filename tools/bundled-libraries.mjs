@@ -6,13 +6,10 @@ import { readFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { join } from 'node:path';
 
-/** Libraries in the bundle. Many commands need them before their first action, and only the bundle has a code cache. */
+/** Libraries in the bundle. Many commands need them before their first action. */
 const INSIDE = ['commander', 'zod', 'ipaddr.js'];
 
-/**
- * Modules that are loaded when one of their exports is first used. The scripts defer every named import anyway, so this
- * list has only what a node may never use, and what commander requires.
- */
+/** Modules that many commands import but few use. Each is loaded when one of its exports is first read. */
 const ON_FIRST_USE = ['@datadog/sketches-js', 'cli-progress', 'ws', 'node:child_process'];
 
 /** Defines `require` in an ES module. */

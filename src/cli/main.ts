@@ -5,7 +5,19 @@
  * The shebang line limits V8's young generation to 3 × 8 MiB instead of 3 × 16 MiB. Short-lived objects are still
  * collected there, and a node uses 15 MiB less memory.
  */
-import { loadPrecompiled } from './precompiled.ts';
+import module from 'node:module';
 
-const { main } = loadPrecompiled(process.argv.slice(2)) ?? (await import('./entry.ts'));
-await main();
+/**
+ * Delay before a forced exit after an error. A handle left open must not keep the process alive, because a supervisor
+ * may be waiting for it to exit.
+ */
+const LINGER_MS = 5_000;
+
+// Node.js 22.8 and later can cache compiled code, but only of the modules that are loaded after this call.
+Reflect.get(module, 'enableCompileCache')?.();
+const { run } = await import('./program.ts');
+
+process.exitCode = await run(process.argv.slice(2), process);
+if (process.exitCode !== 0)
+  // Flush stdout first, however slow its reader is.
+  process.stdout.write('', () => setTimeout(() => process.exit(), LINGER_MS).unref());

@@ -7,17 +7,11 @@ import { listening, runWith, start } from './started-node.ts';
 
 /** Preloaded into the command. Writes down its libraries, whether it loaded undici, and whether V8 took the caches. */
 const OBSERVER = `
-const vm = require('node:vm');
-const cached = new Set();
-vm.Script = class extends vm.Script {
-  constructor(...given) { super(...given); cached.add(this.cachedDataRejected === false); }
-};
 process.on('exit', () => require('node:fs').writeFileSync(__filename + '.json', JSON.stringify({
-  cached: [...cached],
   libraries: Object.keys(require.cache).filter((path) => path.includes('node_modules')),
   undici: process.moduleLoadList.some((name) => name.includes('undici')),
 })));`;
-const QUICK = { cached: [true], libraries: [], undici: false };
+const QUICK = { libraries: [], undici: false };
 
 async function observe(words: string, env: NodeJS.ProcessEnv = {}, exit = 0): Promise<unknown> {
   const observer = join(await temporaryDirectory(), 'observer.cjs');
@@ -28,7 +22,7 @@ async function observe(words: string, env: NodeJS.ProcessEnv = {}, exit = 0): Pr
   return JSON.parse(await readFile(`${observer}.json`, 'utf8'));
 }
 
-test('everyday commands run from the code cache, and load no library and no undici', async () => {
+test('everyday commands load no library and no undici', async () => {
   const QUORATE_URL = await listening(start(await temporaryDirectory()));
   for (const words of ['work add w1 --config {"a":1}', 'work show w1', 'work list', 'status'])
     expect(await observe(words, { QUORATE_URL }), words).toEqual(QUICK);
@@ -46,10 +40,4 @@ test.each([
 ])('%s loads no library before it has found its input', async (words) => {
   const missing = join(await temporaryDirectory(), 'missing');
   expect(await observe(`${words} ${missing}`, {}, 2)).toEqual(QUICK);
-});
-
-test('commands work if V8 rejects the caches', async () => {
-  const QUORATE_URL = await listening(start(await temporaryDirectory()));
-  const env = { QUORATE_URL, NODE_OPTIONS: '--max-old-space-size=500' };
-  expect(await observe('log verify', env)).toMatchObject({ cached: [false] });
 });
