@@ -1,50 +1,25 @@
 /**
- * The commands that the token of a machine may propose, and the facts that it may see.
+ * Enforces the rights that commands and facts declare for the token of a machine.
  *
- * Such a caller has no role, so everything that asks for a role refuses it. A command or fact is closed to it until it
- * is listed here. The rules check who holds an item (`projections/work-queue/machine-tokens.ts`).
+ * Such a caller has no role, so everything that asks for a role refuses it. The rules check who holds an item
+ * (`projections/work-queue/machine-tokens.ts`).
  */
 import type { Command } from '../../log/format/command.ts';
 import type { Fact } from '../../projections/state-machine/outcome.ts';
-import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
+import type { MachineRight, ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
-import {
-  MACHINE_TOKENS_SINCE,
-  NO_GOSSIP_ROLE,
-} from '../../projections/work-queue/machine-tokens.ts';
+import { MACHINE_TOKENS_SINCE } from '../../projections/work-queue/machine-tokens.ts';
 import { problem, type Problem } from '../wire/problem.ts';
+import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 
-/** The maximum number of roles in a registration. */
-const ROLES_MAX = 16;
-
-type Data = Command['data'];
-type Check = (node: string, data: Data, tables: ReadonlyTables) => Problem | undefined;
-
-const unchecked: Check = () => undefined;
-const ownName: Check = (node, { node_id }) => checkName(node, node_id);
-
-/** Earlier rules do not check ownership. The version never falls, so it still holds when the entry is decided. */
-const ownItems: Check = (_node, _data, tables) => {
-  const rules = rulesInForce(tables);
-  if (rules >= MACHINE_TOKENS_SINCE) return undefined;
-  const detail = `the token of a machine needs rules version ${MACHINE_TOKENS_SINCE}; finish the upgrade with \`quorate upgrade finish\``;
-  return problem('upgrade-required', detail, { rules });
-};
-
-const COMMANDS: ReadonlyMap<string, Check> = new Map([
-  ['open_client_session', unchecked],
-  ['register_node', ownName],
-  ['claim_work', (...asked) => ownName(...asked) ?? ownItems(...asked)],
-  ['start_work', ownItems],
-  ['report_running_work', ownItems],
-  ['extend_work', ownItems],
-  ['complete_work', ownItems],
-  ['fail_work', ownItems],
-  ['release_work', ownItems],
+const OWN = { since: MACHINE_TOKENS_SINCE };
+const WORK_RIGHTS = new Map<string, MachineRight>([
+  ['claim_work', { ...OWN, nameField: 'node_id' }],
+  ...['start', 'report_running', 'extend', 'complete', 'fail', 'release'].map(
+    (verb) => [`${verb}_work`, OWN] as const,
+  ),
 ]);
-
-/** The facts of these commands that concern the caller. Others, such as `work_activated`, name foreign items. */
-const FACTS: ReadonlySet<string> = new Set([
+const LISTED_FACTS = new Set([
   'client_session_opened',
   'node_registered',
   'work_claimed',
@@ -56,12 +31,17 @@ const FACTS: ReadonlySet<string> = new Set([
   'work_cancelled',
 ]);
 
-export function isMachineCommand(type: string): boolean {
-  return COMMANDS.has(type);
+const COMMANDS = new Map(MAIN_PROJECTIONS.flatMap(({ commands }) => Object.entries(commands)));
+const FACTS = new Map(MAIN_PROJECTIONS.flatMap(({ facts }) => Object.entries({ ...facts })));
+
+/** Returns undefined if the command is closed to machines. */
+export function machineRightOf(type: string): MachineRight | undefined {
+  return COMMANDS.get(type)?.machines ?? WORK_RIGHTS.get(type);
 }
 
 export function isMachineFact(fact: object): boolean {
-  return FACTS.has((fact as Fact).type);
+  if (LISTED_FACTS.has((fact as Fact).type)) return true;
+  return FACTS.get((fact as Fact).type)?.shownToMachines === true;
 }
 
 /** Returns a problem unless the machine `node` may propose the command to the group with these tables. */
@@ -70,15 +50,26 @@ export function checkMachineCommand(
   { type, data }: Pick<Command, 'type' | 'data'>,
   tables: ReadonlyTables,
 ): Problem | undefined {
-  const check = COMMANDS.get(type);
-  return check === undefined ? beyondMachine(node, `propose ${type}`) : check(node, data, tables);
+  const right = machineRightOf(type);
+  if (right === undefined) return beyondMachine(node, `propose ${type}`);
+  const named = right.nameField === undefined ? node : data[right.nameField];
+  return checkName(node, named) ?? checkRulesVersion(right, tables);
 }
 
-/** Marks the registration of a machine, so that the leader does not wait for it to appear in gossip. */
-export function withoutGossip(type: string, data: Data): Data {
-  if (type !== 'register_node') return data;
-  const others = (data['roles'] as readonly string[]).filter((role) => role !== NO_GOSSIP_ROLE);
-  return { ...data, roles: [...others.slice(0, ROLES_MAX - 1), NO_GOSSIP_ROLE] };
+/** The version never falls, so the result still holds when the entry is decided. */
+function checkRulesVersion(
+  { since = 1 }: MachineRight,
+  tables: ReadonlyTables,
+): Problem | undefined {
+  const rules = rulesInForce(tables);
+  if (rules >= since) return undefined;
+  const detail = `the token of a machine needs rules version ${since}; finish the upgrade with \`quorate upgrade finish\``;
+  return problem('upgrade-required', detail, { rules });
+}
+
+/** Returns the data to propose for the command of a machine. */
+export function reviseMachineCommand(type: string, data: Command['data']): Command['data'] {
+  return machineRightOf(type)?.revise?.(data) ?? data;
 }
 
 /** Returns a problem if a request names another machine than that of its token. */

@@ -72,11 +72,30 @@ export interface RequestContext {
 /** The part of the context that all requests share. */
 export type ServerContext = Omit<RequestContext, 'caller'>;
 
+export interface MachineRequest {
+  /** The machine of the token. */
+  readonly node: string;
+  readonly serving: RequestContext;
+  readonly incoming: EndpointRequest;
+}
+
+/** The limits that an endpoint applies to the token of a machine. */
+export interface MachineLimits {
+  /** Returns a problem if the request must not reach the endpoint. */
+  readonly check?: (asked: MachineRequest) => Problem | undefined;
+  /** Returns the query that the endpoint receives. */
+  readonly query?: (asked: MachineRequest) => unknown;
+  /** Returns the reply that the machine receives. For a read, it runs on the state that the reply was built from. */
+  readonly reply?: (reply: Reply, asked: MachineRequest) => Reply;
+}
+
 export interface Endpoint extends Audience {
   readonly method: Method;
   /** The path in OpenAPI syntax, such as `/v1/work/{work_id}`. */
   readonly path: string;
   readonly summary: string;
+  /** Opens the endpoint to the tokens of machines. It is closed to them by default. */
+  readonly machines?: MachineLimits | undefined;
   readonly params?: z.ZodObject | undefined;
   readonly query?: z.ZodObject | undefined;
   readonly headers?: z.ZodObject | undefined;

@@ -38,7 +38,7 @@ function fromText<Schema extends z.ZodType>(schema: Schema): z.ZodPreprocess<Sch
 
 export const INDEX = fromText(WHOLE.min(0));
 export const COUNT = fromText(WHOLE.min(1));
-export const LIMIT = fromText(WHOLE.min(1).max(LIMIT_MAX));
+export const LIMIT = fromText(WHOLE.min(1).max(LIMIT_MAX)).describe('The most items to return.');
 const FLAG = z
   .enum(['true', 'false'])
   .default('false')
@@ -57,7 +57,12 @@ const TIMEOUT = DURATION.default(TIMEOUT_DEFAULT_MS).describe(
 
 /** The query parameters common to all reads. */
 export const READ = {
-  consistency: z.enum(['linearizable', 'local']).optional(),
+  consistency: z
+    .enum(['linearizable', 'local'])
+    .optional()
+    .describe(
+      '`linearizable`: includes every write answered before. `local`: what this node knows.',
+    ),
   min_index: INDEX.optional().describe(
     'Wait until the node has applied this entry, so that you read your own writes.',
   ),
@@ -92,7 +97,12 @@ export const WRITE_HEADERS = z.object({
   'if-match': IF_MATCH.optional().describe('Write only if nothing changed since this ETag.'),
   'if-none-match': z.literal('*').optional().describe('Write only if it does not exist.'),
   // A malformed traceparent must be ignored (W3C Trace Context §4.3).
-  traceparent: z.string().regex(TRACEPARENT).optional().catch(undefined),
+  traceparent: z
+    .string()
+    .regex(TRACEPARENT)
+    .optional()
+    .catch(undefined)
+    .describe('The W3C trace context; it is kept with the entry.'),
 });
 
 const CURSOR_PARTS_MAX = 16;

@@ -14,9 +14,9 @@ import type { Group } from '../../protocols/group/group.ts';
 import { authorize } from '../access/access.ts';
 import {
   checkMachineCommand,
-  isMachineCommand,
   isMachineFact,
-  withoutGossip,
+  machineRightOf,
+  reviseMachineCommand,
 } from '../access/machine-rights.ts';
 import type { Caller } from '../access/roles.ts';
 import type { Locate } from '../validation/field-errors.ts';
@@ -70,7 +70,9 @@ export function prepare(
 }
 
 function authorizeType(caller: Caller, type: string, { role }: CommandRule): Problem | undefined {
-  return caller.node !== undefined && isMachineCommand(type) ? undefined : authorize(caller, role);
+  return caller.node !== undefined && machineRightOf(type) !== undefined
+    ? undefined
+    : authorize(caller, role);
 }
 
 /** Applies the limits of a machine's token to a parsed command. */
@@ -83,7 +85,7 @@ function confineCommand(
   if (node === undefined || parsed.kind === 'problem') return parsed;
   const obstacle = checkMachineCommand(node, { type, data: parsed.data }, machine.tables);
   return obstacle === undefined
-    ? { ...parsed, data: withoutGossip(type, parsed.data) }
+    ? { ...parsed, data: reviseMachineCommand(type, parsed.data) }
     : rejectProposal(obstacle);
 }
 

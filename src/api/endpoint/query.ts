@@ -47,6 +47,7 @@ interface QuerySpec<Params extends Shape, Query extends Shape, Answer> {
   /** The operation id in OpenAPI. */
   readonly operation?: string;
   readonly role?: Role;
+  readonly machines?: Endpoint['machines'];
   /** The schema of the JSON response. */
   readonly response?: z.ZodType;
   readonly params?: Params;
@@ -179,6 +180,7 @@ function endpointOf<Params extends Shape, Fields extends Shape, Answer>(
     summary: spec.summary,
     ...declaredIn(spec),
     role: spec.role ?? 'reader',
+    machines: spec.machines,
     params,
     query: fields,
     problems: ['behind', 'no-leader', ...(spec.problems ?? [])],

@@ -137,13 +137,13 @@ function isAboutKey(outcome: Outcome): boolean {
 export function explainRefusal(refusal: Refused, data: Fields = {}): string {
   const { detail } = refusal;
   const { limit } = { ...refusal.about };
-  // These recorded texts already include the limit and the remedy.
-  if (detail.endsWith('; delete one first')) return detail;
+  const remedy = remedyOf(refusal);
+  if (remedy === null) return detail;
   const named = [...subjectOf(data, refusal), ['limit', limit] as const]
     .filter(([, value]) => isWorthQuoting(value, detail))
     .map(([name, value]) => `${name} ${JSON.stringify(value)}`);
   const fields = named.length === 0 ? '' : ` (${named.join(', ')})`;
-  return `${detail}${fields}; ${remedyOf(refusal)}`;
+  return `${detail}${fields}; ${remedy}`;
 }
 
 /** Adds fields and a remedy to each rejected item in the results of a batch command. */
@@ -176,9 +176,10 @@ function isWorthQuoting(value: unknown, detail: string): boolean {
   return typeof value === 'string' && value !== 'default' && !detail.split(' ').includes(value);
 }
 
-function remedyOf({ code, detail }: Refused): string {
+function remedyOf({ code, detail }: Refused): string | null {
+  if (detail.endsWith('; delete one first')) return null;
   const declared = DECLARED.find((each) => each.code === code && each.pattern.test(detail));
-  return declared?.remedy ?? remedyByCause(detail) ?? BY_CODE[code];
+  return declared === undefined ? (remedyByCause(detail) ?? BY_CODE[code]) : declared.remedy;
 }
 
 function remedyByCause(detail: string): string | undefined {

@@ -14,7 +14,7 @@ export function pageOf<Item extends z.ZodType>(
   item: Item,
 ): z.ZodObject<{ items: z.ZodArray<Item>; cursor: z.ZodNullable<z.ZodString> }> {
   return z.object({
-    items: z.array(item),
+    items: z.array(item).describe('The items of this page, in order.'),
     cursor: z.string().nullable().describe('Pass it on for the next page; null: this is the last.'),
   });
 }
@@ -40,8 +40,8 @@ export const Problem = z
     detail: z.string().describe('The cause, and the remedy where there is one.'),
     instance: z.string().optional().describe('The path of the request.'),
     index: INDEX.optional().describe('The entry that the refusal is about, or was decided at.'),
-    leader_id: z.string().optional(),
-    retry_after_seconds: z.number().optional(),
+    leader_id: z.string().optional().describe('The node id of the leader, if one is known.'),
+    retry_after_seconds: z.number().optional().describe('Seconds to wait before the next attempt.'),
     errors: z.array(Fault).optional().describe('Each fault of the request.'),
   })
   .meta({
@@ -61,12 +61,12 @@ export type Fact = z.output<typeof Fact>;
 
 export const Written = z
   .object({
-    index: INDEX,
-    term: INDEX,
+    index: INDEX.describe('The index of the entry.'),
+    term: INDEX.describe('The term of the entry.'),
     outcome: z
       .enum(['applied', 'replayed'])
       .describe('`replayed`: this session had applied the command before.'),
-    facts: z.array(Fact),
+    facts: z.array(Fact).describe('The changes, in order.'),
     results: z
       .array(z.looseObject({}))
       .optional()
@@ -80,13 +80,13 @@ export type Written = z.output<typeof Written>;
 
 /** Returns the response schema for a batch command, given the schema of one item's result. */
 export function writtenWith<Result extends z.ZodType>(result: Result) {
-  return Written.extend({ results: z.array(result) });
+  return Written.extend({ results: z.array(result).describe('One result for each item.') });
 }
 
 /** The result of a rejected item in a batch. */
 export const ItemRefusal = z
   .object({
-    work_id: z.string(),
+    work_id: z.string().describe('The id of the item.'),
     ok: z.literal(false).describe('The item was refused.'),
     code: z.string().describe('The code of the problem.'),
     detail: z.string().describe('The cause.'),

@@ -37,6 +37,7 @@ import {
   WRITE_PROBLEMS,
   type WriteOptions,
 } from '../endpoint/write.ts';
+import { OWN_COMMANDS } from '../endpoint/machine-limits.ts';
 
 /** The maximum number of commands in a batch. The 1 MiB body limit also applies. */
 export const BATCH_MAX = 1000;
@@ -50,7 +51,7 @@ const PROPOSAL = z.strictObject({
 const ONE = PROPOSAL.extend(TARGET_GROUP_FIELDS);
 const MANY = z.strictObject({
   ...TARGET_GROUP_FIELDS,
-  commands: z.array(PROPOSAL).min(1).max(BATCH_MAX),
+  commands: z.array(PROPOSAL).min(1).max(BATCH_MAX).describe('The commands, in order.'),
 });
 const OPTIONS = z.strictObject(WRITE);
 const BATCH_OPTIONS = z.strictObject({ forward: WRITE.forward, timeout: WRITE.timeout });
@@ -225,6 +226,7 @@ export const COMMANDS: readonly Endpoint[] = [
     path: '/v1/commands',
     summary: 'Propose a command by its name.',
     role: 'worker',
+    machines: OWN_COMMANDS,
     query: OPTIONS,
     headers: WRITE_HEADERS,
     body: ONE,
@@ -236,6 +238,7 @@ export const COMMANDS: readonly Endpoint[] = [
     path: '/v1/commands/batch',
     summary: 'Propose up to 1 000 commands. Each is decided separately, in order.',
     role: 'worker',
+    machines: OWN_COMMANDS,
     query: BATCH_OPTIONS,
     headers: WRITE_HEADERS,
     body: MANY,

@@ -14,6 +14,7 @@ import {
   type RequestContext,
 } from '../endpoint/endpoint.ts';
 import { readBody, readPart, combineParts } from '../endpoint/request.ts';
+import { OWN_NAME } from '../endpoint/machine-limits.ts';
 
 const PARAMS = z.object({ node_id: IDENTIFIER });
 
@@ -74,6 +75,13 @@ const REPLIES: {
   unheard: () => refusal(problem('no-leader', 'no leader received the report; send it again')),
 };
 
+/** The holder of the gossip key could declare any machine dead, and would keep the key after its token is removed. */
+function withoutInvitation(reply: Reply): Reply {
+  if (reply.kind === 'refusal') return reply;
+  const { gossip: _gossip, ...heard } = JSON.parse(String(reply.body)) as HeartbeatResponse;
+  return { ...reply, body: JSON.stringify(heard) };
+}
+
 export const HEARTBEAT: Endpoint = {
   method: 'POST',
   path: '/v1/nodes/{node_id}/heartbeat',
@@ -81,6 +89,7 @@ export const HEARTBEAT: Endpoint = {
   summary: 'Report that a registered node is alive, with its load. Nothing is written to the log.',
   response: HeartbeatResponse,
   role: 'worker',
+  machines: { ...OWN_NAME, reply: withoutInvitation },
   params: PARAMS,
   body: REPORT,
   problems: ['not-found', 'conflict', 'no-leader'],

@@ -14,6 +14,7 @@ import { list, LIST } from '../endpoint/list.ts';
 import { HISTORY_QUERY, NodeHistory, nodeHistory } from './node-history.ts';
 import { fetchingQuery, longQuery, query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
+import { OWN_NAME } from '../endpoint/machine-limits.ts';
 
 const STATE = z
   .enum(NODE_STATES)
@@ -125,6 +126,7 @@ export const NODES: readonly Endpoint[] = [
     path: '/v1/nodes/{node_id}',
     operation: 'getNode',
     summary: 'Get a node of the fleet.',
+    machines: OWN_NAME,
     response: FleetNode,
     params: { node_id: IDENTIFIER },
     consistency: 'linearizable',

@@ -114,6 +114,9 @@ export const NODES: TableDefinition<NodeRow> = {
   ),
 };
 
+/** The role under which a machine registers if it gets no gossip key. Its heartbeats decide in every mode. */
+export const NO_GOSSIP_ROLE = 'no-gossip';
+
 /** The roles of nodes that only keep the log. */
 const LOG_ONLY_ROLES: ReadonlySet<string> = new Set(['voter', 'learner']);
 

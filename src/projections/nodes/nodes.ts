@@ -27,6 +27,7 @@ import {
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import { FLEET_CHANGES, noteFleetChange } from './fleet-changes.ts';
 import {
+  NO_GOSSIP_ROLE,
   NODE_LEVELS,
   type NodeLevel,
   type NodeRow,
@@ -62,6 +63,12 @@ export const REGISTRATION = NODE.extend({
     .describe('The node sends heartbeats. If they stop, it counts as dead.'),
 });
 type Registration = z.output<typeof REGISTRATION>;
+
+/** Marks the registration of a machine, so that the leader does not wait for it to appear in gossip. */
+function withoutGossip(registration: Registration): Registration {
+  const others = registration.roles.filter((role) => role !== NO_GOSSIP_ROLE);
+  return { ...registration, roles: [...others.slice(0, LIST_MAX - 1), NO_GOSSIP_ROLE] };
+}
 
 /** The state of a node after each kind of event. */
 const STATE_AFTER = {
@@ -248,6 +255,7 @@ const commands = {
     summary: 'Register a node, or update its description.',
     traffic: 'control',
     since: SINCE,
+    machines: { nameField: 'node_id', revise: withoutGossip },
     schema: REGISTRATION,
     changed: nodeChanged,
     decide: register,

@@ -172,6 +172,7 @@ export const openClientSession = command({
   summary: 'Open a client session, whose commands need no row in the table of idempotency keys.',
   traffic: 'control',
   since: SINCE,
+  machines: {},
   whenFull: 'refuse',
   schema: z.object({
     nonce: z.int().min(0).describe('A random number. Each key of the session repeats it.'),

@@ -9,6 +9,8 @@ export interface FactDeclaration<Fields extends z.ZodRawShape = z.ZodRawShape> {
   readonly summary: string;
   /** The fields of the fact, without `type`. */
   readonly schema: z.ZodObject<Fields>;
+  /** Whether the token of a machine sees the fact in its responses. Such a fact must never name a foreign item. */
+  readonly shownToMachines: boolean;
 }
 
 /** Declarations by fact type. */
@@ -27,6 +29,7 @@ export type FactOf<
 export function fact<Fields extends z.ZodRawShape>(
   summary: string,
   fields: Fields,
+  { shownToMachines = false } = {},
 ): FactDeclaration<Fields> {
-  return { summary, schema: z.object(fields) };
+  return { summary, schema: z.object(fields), shownToMachines };
 }

@@ -28,6 +28,8 @@ import {
 import type { TableDefinition } from '../tables/table.ts';
 import { nextTokenOffset } from './token.ts';
 
+/** The rules version that introduced histories. */
+export const HISTORIES_SINCE = 2;
 /** Maximum number of histories to retain. Cursors of older histories are refused like cursors of another log. */
 const HISTORIES_MAX = 100;
 export const BEGIN_HISTORY = 'begin_history';
@@ -45,7 +47,7 @@ export interface HistoryRow {
 
 export const HISTORIES: TableDefinition<HistoryRow> = {
   name: 'histories',
-  since: 2,
+  since: HISTORIES_SINCE,
   key: (row) => row.history,
   columns: ['history', 'former', 'after', 'token_offset', 'begun_at'],
   indexes: { by_offset: ['token_offset'] },
@@ -179,7 +181,7 @@ export const histories = projection<HistoryBegun>({
       origin: 'engine',
       role: 'admin',
       traffic: 'control',
-      since: 2,
+      since: HISTORIES_SINCE,
       schema: BEGIN,
       decide: begin,
     }),
@@ -207,9 +209,6 @@ export interface NewHistory {
   readonly raisesRules: boolean;
 }
 
-/** The rules version that introduced histories. */
-const RULES_NEEDED = 2;
-
 /**
  * Returns the frames of the commands that begin a new history, if one is requested.
  * @param after index of the last entry that is shared with the former history
@@ -223,6 +222,6 @@ export function historyFrames(
   const { history, base, raisesRules } = wanted;
   const begin = encodeCommand({ type: BEGIN_HISTORY, data: { history, base, after }, actor });
   if (!raisesRules) return [begin];
-  const data = { version: RULES_NEEDED };
+  const data = { version: HISTORIES_SINCE };
   return [encodeCommand({ type: 'raise_rules_version', data, actor }), begin];
 }

@@ -87,8 +87,11 @@ export interface RefusalReason {
   readonly code: RefusalCode;
   /** The recorded text. Each `%s` stands for a value. */
   readonly detail: string;
-  /** Advice for the caller, which the API appends to the detail. It is not recorded, so any release may change it. */
-  readonly remedy: string;
+  /**
+   * Advice for the caller, which the API appends to the detail. It is not recorded, so any release may change it. Null
+   * if the detail includes the advice, in which case the API returns the detail unchanged.
+   */
+  readonly remedy: string | null;
 }
 
 /** @param values one for each `%s` in the detail */

@@ -88,11 +88,23 @@ export interface FormerSchema {
   readonly schema: z.ZodType<Readonly<Record<string, unknown>>>;
 }
 
+/** The conditions under which the token of a machine may propose a command. */
+export interface MachineRight {
+  /** The field that must contain the name of the machine. */
+  readonly nameField?: string;
+  /** The rules version from which the rule confines a machine to its own items. */
+  readonly since?: number;
+  /** Returns the data to propose in place of the data that the machine sent. */
+  revise?(data: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>>;
+}
+
 export interface CommandRule {
   readonly schema: z.ZodType<Readonly<Record<string, unknown>>>;
   readonly origin: Origin;
   /** The minimum role required to propose the command through the API. */
   readonly role: Role;
+  /** Opens the command to the tokens of machines, which have no role. It is closed to them by default. */
+  readonly machines?: MachineRight;
   readonly traffic: Traffic;
   /** The rules version that introduced the command. */
   readonly since: number;
@@ -176,6 +188,7 @@ interface CommandSpec<Schema extends z.ZodType> {
   readonly schema: Schema;
   readonly origin?: Origin;
   readonly role?: Role;
+  readonly machines?: MachineRight;
   readonly traffic: Traffic;
   readonly since?: number;
   readonly former?: readonly FormerSchema[];
