@@ -1,7 +1,4 @@
-/**
- * A release, built from this repository's own history: what upgrades begin with, and what wrote the
- * recordings here. It is built once and kept below `node_modules/.cache`.
- */
+/** Builds earlier releases from the Git history. Each is built once, and kept in `node_modules/.cache`. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
@@ -12,6 +9,8 @@ import { promisify } from 'node:util';
 export const RELEASED = '2c2a2da';
 /** Release 0.2.0, with rules version 2. */
 export const SECOND_RELEASE = 'ce48743';
+/** Release 0.3.0, with rules version 3. */
+export const THIRD_RELEASE = 'b2a9a19';
 
 const PROJECT = join(import.meta.dirname, '../../..');
 const CACHE = join(PROJECT, 'node_modules', '.cache', 'quorate');
@@ -19,6 +18,8 @@ const TSC = join(PROJECT, 'node_modules', '.bin', 'tsc');
 /** A release has passed its type check. The emitted code is the same without it. */
 const ONLY_JAVASCRIPT = [
   '--noCheck',
+  '--sourceMap',
+  'false',
   '--declaration',
   'false',
   '--incremental',
@@ -38,7 +39,10 @@ export async function releasedBuild(commit = RELEASED): Promise<string> {
   await unpack(folder, commit);
   await symlink(join(PROJECT, 'node_modules'), join(folder, 'node_modules'));
   await run(TSC, ['-p', 'tsconfig.build.json', ...ONLY_JAVASCRIPT], { cwd: folder });
-  await moved(folder, built);
+  // Since 0.3.0 the command is a bundle, which the compiler does not write.
+  if (!existsSync(join(folder, 'dist', 'cli', 'main.js')))
+    await run(process.execPath, ['tools/bundle.mjs'], { cwd: folder });
+  await moveToCache(folder, built);
   return built;
 }
 
@@ -56,8 +60,8 @@ async function unpack(folder: string, commit: string): Promise<void> {
   await rm(archive);
 }
 
-/** Another test may have built it meanwhile: then that one stays. */
-async function moved(folder: string, to: string): Promise<void> {
+/** If another test has built the same release meanwhile, its build is kept. */
+async function moveToCache(folder: string, to: string): Promise<void> {
   try {
     await rename(folder, to);
   } catch (error) {
