@@ -5,8 +5,8 @@ import { defineConfig } from 'vitest/config';
 const RELEASE = ['test/**/*.release.test.ts'];
 const DEEP = ['test/{end-to-end,faults,package,simulation}/**/*.test.ts', 'test/**/*.deep.test.ts'];
 
-/** Unit tests with properties, of which `npm test` tries a few cases and the deep tests all (`test/property-runs.ts`). */
-const PROPERTIES = [
+/** Unit and deep tests that the release set runs again, with more cases (`test/property-runs.ts`). */
+const REPEATED = [
   'test/linearizability/*.test.ts',
   'test/projections/{same-prefix,main-projections}.test.ts',
   'test/projections/locks/locks.test.ts',
@@ -23,7 +23,7 @@ const SHARED = {
   expect: { poll: { timeout: 120_000 } },
 };
 
-const LONG = { ...SHARED, env: { TEST_RUNS: 'all' }, testTimeout: 1_200_000, hookTimeout: 180_000 };
+const LONG = { ...SHARED, testTimeout: 1_200_000, hookTimeout: 180_000 };
 
 export default defineConfig({
   test: {
@@ -43,8 +43,15 @@ export default defineConfig({
           hookTimeout: 120_000,
         },
       },
-      { test: { name: 'deep', include: [...DEEP, ...PROPERTIES], exclude: RELEASE, ...LONG } },
-      { test: { name: 'release', include: RELEASE, ...LONG } },
+      { test: { name: 'deep', include: DEEP, exclude: RELEASE, ...LONG } },
+      {
+        test: {
+          name: 'release',
+          include: [...RELEASE, ...REPEATED],
+          env: { TEST_RUNS: 'all' },
+          ...LONG,
+        },
+      },
     ],
   },
 });

@@ -1,6 +1,17 @@
-/** How often a property is tried: `npm test` takes a fifth of the runs, `npm run test:deep` all of them. */
-const QUICK_SHARE = 5;
+/**
+ * How often a test repeats itself with other seeds or generated cases. `npm run test:release` runs all repetitions of
+ * the files that `vitest.config.ts` lists in `REPEATED`. The other sets run a fixed share, by default a fifth.
+ */
+export function repetitions(all: number, few = Math.ceil(all / 5)): number {
+  return process.env['TEST_RUNS'] === 'all' ? all : few;
+}
 
+/** Returns the number of cases as an option of fast-check. */
 export function runs(all: number): { readonly numRuns: number } {
-  return { numRuns: process.env['TEST_RUNS'] === 'all' ? all : Math.ceil(all / QUICK_SHARE) };
+  return { numRuns: repetitions(all) };
+}
+
+/** Returns one seed for each repetition, starting at 1. */
+export function seeds(all: number, few?: number): readonly number[] {
+  return Array.from({ length: repetitions(all, few) }, (_, at) => at + 1);
 }
