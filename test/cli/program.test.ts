@@ -10,7 +10,7 @@ import {
   formatNumber,
   formatSize,
 } from '../../src/cli/terminal/layout.ts';
-import { truncateToWidth } from '../../src/cli/terminal/text.ts';
+import { truncateToWidth } from '../../src/base/terminal-text.ts';
 import { LogError } from '../../src/log/format/log-error.ts';
 import { asked, quorate } from './command.ts';
 import { temporaryDirectory } from './log/written-directory.ts';

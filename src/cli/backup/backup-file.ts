@@ -23,7 +23,7 @@ import type { AuditSource, AuditSnapshot } from '../../projections/history/audit
 import { projectionsOf } from '../../projections/registry.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { decodeRecords } from '../log/sources/recorded-bytes.ts';
-import { tryParseJson } from '../terminal/text.ts';
+import { tryParseJson } from '../../base/terminal-text.ts';
 
 export const MAGIC = Buffer.from('quorate backup 2\n');
 export const LENGTH_BYTES = 4;

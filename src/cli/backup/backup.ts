@@ -18,7 +18,7 @@ import { readUint64 } from '../../log/format/integer.ts';
 import type { AuditEntry, AuditRecord } from '../../log/format/audit-record.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import { formatNumber } from '../terminal/layout.ts';
 import { openNode } from '../log/sources/online.ts';

@@ -7,7 +7,7 @@ import { CommandError, EXIT } from '../terminal/exit.ts';
 import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 export interface ForgetOptions extends ConnectionFlags {
   readonly group?: string;

@@ -15,7 +15,7 @@ import { CommandError, EXIT } from '../terminal/exit.ts';
 import { formatCount, formatNumber, formatTime } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import { assertEmpty, restoreOrCleanUp, startLines } from './restore.ts';
 import { describeGaps, type StoppedNode, withStoppedNode } from './stopped-node.ts';
 

@@ -8,7 +8,7 @@ import { formatColumns } from '../terminal/layout.ts';
 import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import { withNode } from '../terminal/connection.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import { IF_MAJORITY_LOST } from '../../api/wire/lost-majority.ts';
 
 export interface CheckOptions extends ConnectionFlags {

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Colour } from '../terminal/screen.ts';
-import { tryParseJson } from '../terminal/text.ts';
+import { tryParseJson } from '../../base/terminal-text.ts';
 
 export interface LogSummary {
   readonly colour: Colour;

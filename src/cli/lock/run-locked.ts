@@ -6,7 +6,7 @@ import { type Service, withService } from '../terminal/connection.ts';
 import type { ConnectionFlags } from '../terminal/declare.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import { Marker } from '../../worker/processes/process-mark.ts';
 import { closeHungUpAtExit, runsLikeNohup } from '../../worker/processes/signals.ts';
 import { describeLoss, isLockLost, type LeaseTiming, LockLease } from './lock-lease.ts';

@@ -5,7 +5,7 @@ import type { Service } from '../terminal/connection.ts';
 import { EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation, Screen } from '../terminal/screen.ts';
 import type { Format } from '../terminal/report.ts';
-import { formatJson } from '../terminal/text.ts';
+import { formatJson } from '../../base/terminal-text.ts';
 import { withRecords, type LogOptions } from './sources/open-log.ts';
 import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
 import { formatRow } from './entry-table.ts';

@@ -3,7 +3,7 @@ import type { Subject } from '../../base/subject.ts';
 import type { Outcome } from '../../projections/state-machine/outcome.ts';
 import { subjectsOf, targetsOf } from '../../projections/subjects.ts';
 import type { Screen } from '../terminal/screen.ts';
-import { escapeControls, printedWidth, truncateToWidth } from '../terminal/text.ts';
+import { escapeControls, printedWidth, truncateToWidth } from '../../base/terminal-text.ts';
 import type { PrintedEntry } from './entry-line.ts';
 
 export interface TableOptions {

@@ -8,7 +8,7 @@ import type { LogRange } from '../../client/calls/types.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls, formatJson } from '../terminal/text.ts';
+import { escapeControls, formatJson } from '../../base/terminal-text.ts';
 import { withService, type Service } from '../terminal/connection.ts';
 import { formatRow, hasSubject } from './entry-table.ts';
 import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';

@@ -12,7 +12,7 @@ import { formatColumns, formatNumber, formatSeconds } from '../terminal/layout.t
 import { createProgress } from '../terminal/progress.ts';
 import type { Report } from '../terminal/report.ts';
 import { storeFindings, withLog, type LogOptions } from './sources/open-log.ts';
-import { formatJson } from '../terminal/text.ts';
+import { formatJson } from '../../base/terminal-text.ts';
 import { type Comparison, compareReplay } from './comparisons.ts';
 import { REPAIR_ADVICE } from './findings.ts';
 import type { LogSource } from './sources/source.ts';

@@ -8,7 +8,7 @@ import type { Config } from '../../config/config.ts';
 import { readNodeFile } from '../../log/store/node-file.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import { type ConfigOptions, formatConfigErrors, readConfig } from './config.ts';
 
 const TIMEOUT_MS = 5_000;

@@ -14,7 +14,7 @@ import { formatColumns } from '../terminal/layout.ts';
 import { readAddress } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import {
   type Fleet,
   inOrder,

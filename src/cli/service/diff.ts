@@ -23,7 +23,7 @@ import {
 import { withPastProgress } from '../terminal/past-progress.ts';
 import type { Report } from '../terminal/report.ts';
 import type { Colour, Invocation, Screen } from '../terminal/screen.ts';
-import { escapeControls, truncateToWidth } from '../terminal/text.ts';
+import { escapeControls, truncateToWidth } from '../../base/terminal-text.ts';
 
 interface DiffFlags extends ConnectionFlags, OutputFlags, ListFlags, PastFlags {
   readonly from: Instant;

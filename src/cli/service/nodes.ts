@@ -12,7 +12,7 @@ import {
   formatSize,
 } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
 import {
   formatFields,

@@ -2,7 +2,7 @@
 import type { Story, StoryStep } from '../../projections/why/story.ts';
 import { formatColumns, formatDuration, formatNumber, formatTime } from '../terminal/layout.ts';
 import type { Screen } from '../terminal/screen.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 type Row = readonly string[];
 

@@ -15,7 +15,7 @@ import type { Service } from '../terminal/connection.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { Report } from '../terminal/report.ts';
 import { StatusLine } from '../terminal/status-line.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import type { WriteFlags } from '../terminal/write-options.ts';
 import { addFilterOptions, type FilterFlags, selectionOf } from './work-filters.ts';
 

@@ -3,10 +3,10 @@ import type { QuorateError, WorkOutput } from '../../client/client.ts';
 import type { Service } from '../terminal/connection.ts';
 import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
-import { plainText } from '../terminal/job-text.ts';
+import { plainText } from '../../worker/output/job-text.ts';
 import { formatCount, formatSize } from '../terminal/layout.ts';
 import type { Screen } from '../terminal/screen.ts';
-import { escapeControls, formatJson } from '../terminal/text.ts';
+import { escapeControls, formatJson } from '../../base/terminal-text.ts';
 
 export interface LogsFlags extends ConnectionFlags, OutputFlags {
   readonly follow?: true;

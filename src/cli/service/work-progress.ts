@@ -1,8 +1,8 @@
 /** Formats what a job has said about itself, its progress and its error, for `work list` and `work show`. */
 import type { WorkProgress } from '../../api/responses/output.ts';
-import { plainText } from '../terminal/job-text.ts';
+import { plainText } from '../../worker/output/job-text.ts';
 import { formatRelativeTime } from '../terminal/layout.ts';
-import { escapeControls, truncateToWidth } from '../terminal/text.ts';
+import { escapeControls, truncateToWidth } from '../../base/terminal-text.ts';
 
 /** The width of the message in a list. */
 const CELL_WIDTH = 40;

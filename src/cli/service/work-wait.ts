@@ -12,7 +12,7 @@ import { formatExamples } from '../terminal/declare.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
 import type { Report } from '../terminal/report.ts';
 import { StatusLine } from '../terminal/status-line.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 export interface WaitFlags {
   /** In seconds. */

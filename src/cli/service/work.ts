@@ -12,7 +12,7 @@ import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { formatColumns, formatDuration, formatRelativeTime } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
-import { escapeControls } from '../terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import type { Service } from '../terminal/connection.ts';
 import { formatFields, listCall, listReport, type ListFlags } from '../terminal/listing.ts';
 import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/write-options.ts';

@@ -11,7 +11,7 @@ import { isBare, parseDuration, parseList, parseSize } from '../../base/quantiti
 import { unquote } from '../../config/env-value.ts';
 import { parsePath } from '../../config/locations.ts';
 import { findUndecodableLine, textOf } from '../../config/text-file.ts';
-import { tryParseJson } from './text.ts';
+import { tryParseJson } from '../../base/terminal-text.ts';
 import { pointerTo } from '../../api/validation/pointer.ts';
 import { findLossyScalars, inexactNumbers } from '../../api/validation/lossy-scalars.ts';
 

@@ -1,6 +1,6 @@
 /** Formats columns, numbers, sizes and times for the terminal. */
 import { formatDuration } from '../../base/format.ts';
-import { printedWidth } from './text.ts';
+import { printedWidth } from '../../base/terminal-text.ts';
 
 export { formatCount, formatDuration, formatNumber } from '../../base/format.ts';
 

@@ -6,7 +6,7 @@ import { EXIT } from './exit.ts';
 import { type Alignment, formatColumns } from './layout.ts';
 import type { Report } from './report.ts';
 import type { Screen } from './screen.ts';
-import { escapeControls } from './text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import type { Service } from './connection.ts';
 
 export interface ListFlags {

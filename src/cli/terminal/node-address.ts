@@ -5,7 +5,7 @@ import { isUntrusted, reasonOf, toQuorateError } from '../../client/connection/f
 import { unquote } from '../../config/env-value.ts';
 import { parseNodeUrl } from '../../config/locations.ts';
 import { CommandError, EXIT } from './exit.ts';
-import { escapeControls } from './text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 /**
  * Parses and normalizes a node address. The path is kept, because a proxy may serve a node under a path prefix.

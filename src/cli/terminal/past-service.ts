@@ -6,7 +6,7 @@ import type { OutputFlags } from './declare.ts';
 import { formatRelativeTime, formatTime } from './layout.ts';
 import type { PastFlags } from './past-options.ts';
 import { withPastProgress } from './past-progress.ts';
-import { escapeControls } from './text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 /**
  * Runs `work` with a service whose calls read the past, and whose `now` is the time of that state. Without `--at`, the

@@ -1,7 +1,7 @@
 /** Formats an error response of the service for the user, with one line for each invalid field of the request. */
 import type { Problem, ProblemCode, FieldError } from '../../api/wire/problem.ts';
 import { CommandError, EXIT, type Exit } from './exit.ts';
-import { escapeControls } from './text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 /** The available fields of an error response (RFC 9457). */
 export type Refusal = Pick<Problem, 'code' | 'detail'> & Partial<Problem>;

@@ -1,7 +1,7 @@
 /** Prints a command's result in the requested format: a table, JSON, or lines of JSON. */
 import type { Exit } from './exit.ts';
 import type { Screen } from './screen.ts';
-import { formatJson } from './text.ts';
+import { formatJson } from '../../base/terminal-text.ts';
 
 export const FORMATS = ['table', 'json', 'ndjson'] as const;
 export type Format = (typeof FORMATS)[number];

@@ -5,7 +5,7 @@
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { formatDuration } from './layout.ts';
 import type { Screen } from './screen.ts';
-import { escapeControls, truncateToWidth } from './text.ts';
+import { escapeControls, truncateToWidth } from '../../base/terminal-text.ts';
 
 const REDRAW_MS: Milliseconds = 250;
 const LINE_EVERY_MS: Milliseconds = 10_000;

@@ -20,11 +20,11 @@ import {
 } from '../terminal/declare.ts';
 import { parseSize } from '../../base/quantities.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { addResourceOptions } from './resources.ts';
-import { startWorker, type WorkerOptions } from './worker.ts';
+import { addResourceOptions } from '../../worker/resources.ts';
+import { startWorker, type WorkerOptions } from '../../worker/worker.ts';
 import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../../config/membership.ts';
 import { checkFleet, type CheckOptions } from '../cluster/check.ts';
-import { type AgentOptions, startAgent } from './agent.ts';
+import { type AgentOptions, startAgent } from '../../worker/agent.ts';
 
 const WORKER_HELP = `
 The command gets the item as JSON on stdin, and its id, type, queue, attempt and fencing token in QUORATE_WORK_ID,

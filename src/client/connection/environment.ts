@@ -46,7 +46,7 @@ export function networkWith(choose: ProxyChoice | undefined): Pick<Environment, 
     fetch:
       choose === undefined
         ? (...request) => fetch(...request)
-        : async (...request) => (await import('./proxy-fetch.ts')).fetchThrough(choose, ...request),
+        : async (...request) => (await import('./http-fetch.ts')).fetchThrough(choose, ...request),
     dial: (url, options) =>
       dialThrough(choose, {
         url,

@@ -8,7 +8,7 @@
  * ```
  */
 import type { Clock } from '../../base/time.ts';
-import { prefixLines } from '../../cli/terminal/job-text.ts';
+import { prefixLines } from './job-text.ts';
 import type { AttemptWriter } from './attempt-writer.ts';
 import { JobLines } from './job-lines.ts';
 import { LineTail } from './line-tail.ts';

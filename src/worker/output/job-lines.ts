@@ -6,7 +6,7 @@
  */
 import { StringDecoder } from 'node:string_decoder';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { plainText } from '../../cli/terminal/job-text.ts';
+import { plainText } from './job-text.ts';
 import type { Redactor } from './secrets.ts';
 
 export const UNFINISHED_MS: Milliseconds = 3_000;

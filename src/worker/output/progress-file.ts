@@ -10,7 +10,7 @@ import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
-import { plainText } from '../../cli/terminal/job-text.ts';
+import { plainText } from './job-text.ts';
 import type { Redactor } from './secrets.ts';
 
 const READ_MS: Milliseconds = 500;

@@ -19,7 +19,7 @@ import {
 } from '../../client/client.ts';
 import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { escapeControls } from '../../cli/terminal/text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 import { CommandProcess } from './command-process.ts';
 import { writeDependencies } from './dependencies-file.ts';
 import { ItemOutput } from '../output/item-output.ts';

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { plainText } from '../../../src/cli/terminal/job-text.ts';
-import { formatJson } from '../../../src/cli/terminal/text.ts';
+import { plainText } from '../../../src/worker/output/job-text.ts';
+import { formatJson } from '../../../src/base/terminal-text.ts';
 import { JobLines, UNFINISHED_MS } from '../../../src/worker/output/job-lines.ts';
 import { parseProgress } from '../../../src/worker/output/progress-file.ts';
 import { Redactor } from '../../../src/worker/output/secrets.ts';

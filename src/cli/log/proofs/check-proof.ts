@@ -6,7 +6,7 @@ import { EXIT } from '../../terminal/exit.ts';
 import { formatColumns, formatTime } from '../../terminal/layout.ts';
 import type { Report } from '../../terminal/report.ts';
 import type { Invocation } from '../../terminal/screen.ts';
-import { escapeControls } from '../../terminal/text.ts';
+import { escapeControls } from '../../../base/terminal-text.ts';
 import {
   checkpointJson,
   groupOf,

@@ -6,7 +6,7 @@ import type { ConnectionFlags } from '../../terminal/declare.ts';
 import { CommandError, EXIT } from '../../terminal/exit.ts';
 import type { Report } from '../../terminal/report.ts';
 import type { Invocation } from '../../terminal/screen.ts';
-import { escapeControls } from '../../terminal/text.ts';
+import { escapeControls } from '../../../base/terminal-text.ts';
 import { shellQuote } from '../../terminal/this-command.ts';
 
 export async function logNewKey({ name }: { readonly name: string }): Promise<Report> {

@@ -17,7 +17,7 @@ import {
 } from '../../../log/proofs/note.ts';
 import { isNotFound } from '../../../log/store/directory.ts';
 import { CommandError, EXIT } from '../../terminal/exit.ts';
-import { escapeControls } from '../../terminal/text.ts';
+import { escapeControls } from '../../../base/terminal-text.ts';
 
 /** A proof holds an entry of up to 1 MiB and its outcome. */
 const FILE_BYTES_MAX = 64 * 1024 * 1024;

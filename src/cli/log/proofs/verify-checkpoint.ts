@@ -10,7 +10,7 @@ import { CommandError, EXIT, type Exit } from '../../terminal/exit.ts';
 import { formatColumns } from '../../terminal/layout.ts';
 import { createProgress } from '../../terminal/progress.ts';
 import type { Invocation, Screen } from '../../terminal/screen.ts';
-import { escapeControls } from '../../terminal/text.ts';
+import { escapeControls } from '../../../base/terminal-text.ts';
 import type { LogOptions } from '../sources/open-log.ts';
 import { checkpointJson, checkSigners, groupOf, readCheckpoint } from './proof-files.ts';
 import type { LogSource } from '../sources/source.ts';

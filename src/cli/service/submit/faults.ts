@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from 'commander';
 import { formatCount, formatNumber } from '../../../base/format.ts';
 import { CommandError, EXIT } from '../../terminal/exit.ts';
-import { escapeControls } from '../../terminal/text.ts';
+import { escapeControls } from '../../../base/terminal-text.ts';
 
 /** Further faults are only counted. */
 const NAMED_MAX = 1000;

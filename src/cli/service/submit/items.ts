@@ -15,7 +15,7 @@ import type { NewWork } from '../../../client/client.ts';
 import { WORK_ITEM, type WorkItem } from '../../../projections/work-queue/items/work-item.ts';
 import type { JsonObject } from '../../terminal/arguments.ts';
 import { CommandError, EXIT } from '../../terminal/exit.ts';
-import { escapeControls } from '../../terminal/text.ts';
+import { escapeControls } from '../../../base/terminal-text.ts';
 import { DEPTH_MAX } from './columns.ts';
 import { readCsvRows } from './csv-rows.ts';
 import { type Faults, quote } from './faults.ts';

@@ -4,7 +4,7 @@
  */
 import { describeSyntaxError } from '../../../base/json-errors.ts';
 import { findJsonError } from '../../terminal/arguments.ts';
-import { tryParseJson } from '../../terminal/text.ts';
+import { tryParseJson } from '../../../base/terminal-text.ts';
 import { describeUnknown, findColumn, type Spelling } from './columns.ts';
 import { type Faults, quote } from './faults.ts';
 import { buildRow, type Cell, isObject, type Row } from './rows.ts';

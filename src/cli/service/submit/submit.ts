@@ -6,7 +6,7 @@ import type { Service } from '../../terminal/connection.ts';
 import { EXIT } from '../../terminal/exit.ts';
 import type { Report } from '../../terminal/report.ts';
 import { StatusLine } from '../../terminal/status-line.ts';
-import { formatJson } from '../../terminal/text.ts';
+import { formatJson } from '../../../base/terminal-text.ts';
 import { type Answer, batchesOf, sendBatch } from './batches.ts';
 import { Faults } from './faults.ts';
 import { type FileItem, readItems } from './items.ts';

@@ -1,12 +1,12 @@
 /** The client applies each command once, at any rate, whatever other callers do to the table of keys. */
 import { describe, expect, test } from 'vitest';
-import { type Client, connect, type QuorateError } from '../../src/client/client.ts';
-import { realEnvironment } from '../../src/client/connection/environment.ts';
-import { realClock } from '../../src/base/real-clock.ts';
-import { CLIENT_SESSIONS } from '../../src/projections/state-machine/client-sessions.ts';
-import { KEYS } from '../../src/projections/state-machine/sessions.ts';
-import type { Table } from '../../src/projections/tables/table.ts';
-import { until } from '../support/api/running-node.ts';
+import { type Client, connect, type QuorateError } from '../../../src/client/client.ts';
+import { realEnvironment } from '../../../src/client/connection/environment.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { CLIENT_SESSIONS } from '../../../src/projections/state-machine/client-sessions.ts';
+import { KEYS } from '../../../src/projections/state-machine/sessions.ts';
+import type { Table } from '../../../src/projections/tables/table.ts';
+import { until } from '../../support/api/running-node.ts';
 import {
   entriesOf,
   fillKeys,
@@ -16,7 +16,7 @@ import {
   serveNode,
   serveUpgradedNode,
   startWorker,
-} from './served.ts';
+} from '../served.ts';
 
 /** Enough commands for the client to open a session. */
 const MANY = 20;

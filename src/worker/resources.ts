@@ -1,13 +1,13 @@
 /** The GPUs, CPUs and memory that a worker offers, and the flags that set them. */
 import type { Command } from 'commander';
-import { realClock } from '../../base/real-clock.ts';
-import type { WorkFilter } from '../../client/client.ts';
-import { HostMonitor, type HostMonitorOptions } from '../../node/services/host-load.ts';
-import { parseCpus, parseGpusOrAuto, parseMemory } from '../terminal/arguments.ts';
+import { realClock } from '../base/real-clock.ts';
+import type { WorkFilter } from '../client/client.ts';
+import { HostMonitor, type HostMonitorOptions } from '../node/services/host-load.ts';
+import { parseCpus, parseGpusOrAuto, parseMemory } from '../cli/terminal/arguments.ts';
 import type { MachineOptions } from './agent.ts';
-import { type GpuFlag, GpuOffer } from '../../worker/gpus/gpu-offer.ts';
-import { GpuRecords, recordDirectory } from '../../worker/gpus/gpu-records.ts';
-import { GpuReservation } from '../../worker/gpus/gpu-reservation.ts';
+import { type GpuFlag, GpuOffer } from './gpus/gpu-offer.ts';
+import { GpuRecords, recordDirectory } from './gpus/gpu-records.ts';
+import { GpuReservation } from './gpus/gpu-reservation.ts';
 
 export interface ResourceFlags extends Pick<MachineOptions, 'cpus' | 'memory'> {
   readonly gpu?: GpuFlag;

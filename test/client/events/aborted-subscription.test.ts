@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { connect } from '../../src/client/client.ts';
+import { connect } from '../../../src/client/client.ts';
 
 test('a subscription whose signal is already aborted opens no socket', async () => {
   const dial = vi.fn<() => never>();

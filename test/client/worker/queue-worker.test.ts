@@ -6,9 +6,9 @@ import {
   WorkFailure,
   type WorkHandler,
   WorkStopped,
-} from '../../src/client/client.ts';
-import { until } from '../support/api/running-node.ts';
-import { serveNode, serveUpgradedNode, startWorker } from './served.ts';
+} from '../../../src/client/client.ts';
+import { until } from '../../support/api/running-node.ts';
+import { serveNode, serveUpgradedNode, startWorker } from '../served.ts';
 
 /** Resolves when its signal is aborted, with the reason of that. */
 function stopped(signal: AbortSignal): Promise<WorkStopped> {

@@ -1,10 +1,10 @@
 /** `work.wait`, `quorate work wait` and their route, on a running node. */
 import { expect, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
-import type { Waited } from '../../src/client/calls/work-wait.ts';
-import { quorate } from '../cli/command.ts';
-import { until } from '../support/condition.ts';
-import { failing, type Fate, hurried, type Served, serveUpgradedNode } from './served.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
+import type { Waited } from '../../../src/client/calls/work-wait.ts';
+import { quorate } from '../../cli/command.ts';
+import { until } from '../../support/condition.ts';
+import { failing, type Fate, hurried, type Served, serveUpgradedNode } from '../served.ts';
 
 async function start(): Promise<{ node: Served; work: Client['work']; client: Client }> {
   const node = await serveUpgradedNode();

@@ -1,7 +1,7 @@
 /** The commands that ask a running node: a whole node in this process, reached over a real socket. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type RunningNode, startNode } from '../../support/api/running-node.ts';
-import { asked, quorate } from '../command.ts';
+import { type RunningNode, startNode } from '../../../support/api/running-node.ts';
+import { asked, quorate } from '../../command.ts';
 
 let node: RunningNode;
 let url = '';

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
-import { readProxyChoice } from '../../src/base/env-proxy.ts';
-import { connect } from '../../src/client/client.ts';
-import { networkWith } from '../../src/client/connection/environment.ts';
-import { until } from '../support/condition.ts';
-import { type ProxyBehaviour, startProxy } from '../support/forward-proxy.ts';
-import { freePorts } from '../support/processes/free-ports.ts';
-import { serveNode } from './served.ts';
+import { readProxyChoice } from '../../../src/base/env-proxy.ts';
+import { connect } from '../../../src/client/client.ts';
+import { networkWith } from '../../../src/client/connection/environment.ts';
+import { until } from '../../support/condition.ts';
+import { type ProxyBehaviour, startProxy } from '../../support/forward-proxy.ts';
+import { freePorts } from '../../support/processes/free-ports.ts';
+import { serveNode } from '../served.ts';
 
 const credentials = 'ann:s3cret/@ü';
 const USER = 'ann:s3cret%2F%40%C3%BC';

@@ -1,5 +1,5 @@
 /** Turns what a job has printed into plain text, which cannot control a terminal. */
-import { escapeControls } from './text.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
 
 /* oxlint-disable no-control-regex */
 /** The sequences of ECMA-48, in their 7-bit and 8-bit forms, and the bell and the backspace. */

@@ -1,9 +1,9 @@
 /** A worker with a lease of an hour finds out what happened to its items while it was cut off. */
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { until } from '../support/condition.ts';
-import { linkTo, startJobs, urlOf } from './outage.ts';
-import { serveUpgradedNode } from './served.ts';
+import { connect } from '../../../src/client/client.ts';
+import { until } from '../../support/condition.ts';
+import { linkTo, startJobs, urlOf } from '../outage.ts';
+import { serveUpgradedNode } from '../served.ts';
 
 test('a worker that is back stops lost and cancelled items, and keeps the others', async () => {
   const node = await serveUpgradedNode();

@@ -11,29 +11,29 @@ import {
   type WorkHandler,
   type WorkOptions,
   WorkStopped,
-} from '../../client/client.ts';
-import { realClock } from '../../base/real-clock.ts';
-import { fetchForHeartbeats } from '../terminal/direct-fetch.ts';
-import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
-import type { ConnectionFlags } from '../terminal/declare.ts';
-import type { Invocation } from '../terminal/screen.ts';
-import { readAddress, readToken } from '../terminal/node-address.ts';
-import { escapeControls } from '../terminal/text.ts';
+} from '../client/client.ts';
+import { realClock } from '../base/real-clock.ts';
+import { fetchForHeartbeats } from '../cli/terminal/direct-fetch.ts';
+import { CommandError, EXIT, type Exit } from '../cli/terminal/exit.ts';
+import type { ConnectionFlags } from '../cli/terminal/declare.ts';
+import type { Invocation } from '../cli/terminal/screen.ts';
+import { readAddress, readToken } from '../cli/terminal/node-address.ts';
+import { escapeControls } from '../base/terminal-text.ts';
 import { registrationOf } from './agent.ts';
-import { wrapClientError } from './client-error.ts';
-import { type GossipFlags, GossipRunner } from '../../worker/gossip-runner.ts';
-import { type ItemCommand, runItem } from '../../worker/processes/item-process.ts';
-import { HeartbeatLoop } from '../../worker/heartbeat-loop.ts';
-import { OutputStore } from '../../worker/output/output-store.ts';
-import { killProcess } from '../../worker/processes/process-family.ts';
-import { Marker } from '../../worker/processes/process-mark.ts';
-import { openProcessTable, readOwnStart } from '../../worker/processes/process-table.ts';
+import { wrapClientError } from '../cli/worker/client-error.ts';
+import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
+import { type ItemCommand, runItem } from './processes/item-process.ts';
+import { HeartbeatLoop } from './heartbeat-loop.ts';
+import { OutputStore } from './output/output-store.ts';
+import { killProcess } from './processes/process-family.ts';
+import { Marker } from './processes/process-mark.ts';
+import { openProcessTable, readOwnStart } from './processes/process-table.ts';
 import { acquireResources, type ResourceFlags, type Resources } from './resources.ts';
-import { Redactor, withoutNodeSecrets } from '../../worker/output/secrets.ts';
-import { onTerminateOrHangUp } from '../../worker/processes/signals.ts';
-import { outputFolder, resultsFolder, stateFolder } from '../../worker/state-folder.ts';
-import { Watchdog } from '../../worker/processes/watchdog.ts';
-import { openOutput, type WorkerOutput } from '../../worker/processes/worker-output.ts';
+import { Redactor, withoutNodeSecrets } from './output/secrets.ts';
+import { onTerminateOrHangUp } from './processes/signals.ts';
+import { outputFolder, resultsFolder, stateFolder } from './state-folder.ts';
+import { Watchdog } from './processes/watchdog.ts';
+import { openOutput, type WorkerOutput } from './processes/worker-output.ts';
 
 export interface WorkerOptions extends ConnectionFlags, GossipFlags, ResourceFlags {
   readonly as?: string;

@@ -1,7 +1,7 @@
 /** Nothing that a caller says is lost on the way to the service. */
 import { expect, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
-import { failing, serveNode } from './served.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
+import { failing, serveNode } from '../served.ts';
 
 const ring: Record<string, unknown> = {};
 ring['next'] = ring;

@@ -1,21 +1,21 @@
 /**
  * `quorate agent` registers a machine that stores no log as a fleet node, and sends its heartbeats until it is stopped.
  */
-import { connect, type QuorateError } from '../../client/client.ts';
-import { isTransient } from '../../client/connection/retry-policy.ts';
-import { HostMonitor, type HostMonitorOptions } from '../../node/services/host-load.ts';
-import { realClock } from '../../base/real-clock.ts';
-import { VERSION } from '../../base/version.ts';
-import type { Registration } from '../../protocols/fleet/registration.ts';
-import { fetchForHeartbeats } from '../terminal/direct-fetch.ts';
-import { EXIT, type Exit } from '../terminal/exit.ts';
-import type { Invocation } from '../terminal/screen.ts';
-import { readAddress, readToken } from '../terminal/node-address.ts';
-import { wrapClientError } from './client-error.ts';
-import { type GossipFlags, GossipRunner } from '../../worker/gossip-runner.ts';
-import { type GpuFlag, GpuOffer } from '../../worker/gpus/gpu-offer.ts';
-import { HeartbeatLoop } from '../../worker/heartbeat-loop.ts';
-import { onTerminate } from '../../worker/processes/signals.ts';
+import { connect, type QuorateError } from '../client/client.ts';
+import { isTransient } from '../client/connection/retry-policy.ts';
+import { HostMonitor, type HostMonitorOptions } from '../node/services/host-load.ts';
+import { realClock } from '../base/real-clock.ts';
+import { VERSION } from '../base/version.ts';
+import type { Registration } from '../protocols/fleet/registration.ts';
+import { fetchForHeartbeats } from '../cli/terminal/direct-fetch.ts';
+import { EXIT, type Exit } from '../cli/terminal/exit.ts';
+import type { Invocation } from '../cli/terminal/screen.ts';
+import { readAddress, readToken } from '../cli/terminal/node-address.ts';
+import { wrapClientError } from '../cli/worker/client-error.ts';
+import { type GossipFlags, GossipRunner } from './gossip-runner.ts';
+import { type GpuFlag, GpuOffer } from './gpus/gpu-offer.ts';
+import { HeartbeatLoop } from './heartbeat-loop.ts';
+import { onTerminate } from './processes/signals.ts';
 
 export interface MachineOptions {
   readonly as?: string;

@@ -1,12 +1,12 @@
 /** The worker loop reports running items, and gives handlers the results of their dependencies. */
 import { expect, test } from 'vitest';
-import { realClock } from '../../src/base/real-clock.ts';
-import { connect } from '../../src/client/client.ts';
-import type { Dependencies } from '../../src/client/calls/dependencies.ts';
-import { ONE_TOKEN, startMachineNode } from '../api/access/machine-node.ts';
-import { TOKENS } from '../api/access/token-node.ts';
-import { until } from '../support/condition.ts';
-import { entriesOf, serveUpgradedNode, startWorker } from './served.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { connect } from '../../../src/client/client.ts';
+import type { Dependencies } from '../../../src/client/calls/dependencies.ts';
+import { ONE_TOKEN, startMachineNode } from '../../api/access/machine-node.ts';
+import { TOKENS } from '../../api/access/token-node.ts';
+import { until } from '../../support/condition.ts';
+import { entriesOf, serveUpgradedNode, startWorker } from '../served.ts';
 
 test('long jobs become running with one entry, and short jobs cause none', async () => {
   const node = await serveUpgradedNode();

@@ -1,12 +1,12 @@
 /** Where a worker goes when a request that used HTTP, because the dial was slow, gets no response. */
 import { EventEmitter, once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { Addresses } from '../../src/client/connection/addresses.ts';
-import { realEnvironment } from '../../src/client/connection/environment.ts';
-import { CONNECT_MS } from '../../src/client/connection/node-connection.ts';
-import { createLink, Requests } from '../../src/client/connection/requests.ts';
-import { WorkerChannel } from '../../src/client/worker/worker-channel.ts';
-import { Timers } from '../api/timers.ts';
+import { Addresses } from '../../../src/client/connection/addresses.ts';
+import { realEnvironment } from '../../../src/client/connection/environment.ts';
+import { CONNECT_MS } from '../../../src/client/connection/node-connection.ts';
+import { createLink, Requests } from '../../../src/client/connection/requests.ts';
+import { WorkerChannel } from '../../../src/client/worker/worker-channel.ts';
+import { Timers } from '../../api/timers.ts';
 
 const [FIRST, SECOND] = ['http://127.0.0.1:1', 'http://127.0.0.1:2'];
 const READ_MS = 5_000;

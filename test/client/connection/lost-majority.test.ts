@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { VirtualClock } from '../support/virtual-clock.ts';
+import { connect } from '../../../src/client/client.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 test('a call whose time ends while a leaderless node holds it reports the missing leader', async () => {
   const clock = new VirtualClock();

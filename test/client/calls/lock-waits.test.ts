@@ -1,11 +1,11 @@
 /** Waiting for locks, through the route and the client. */
 import { expect, test } from 'vitest';
-import { LINGER_MS } from '../../src/api/state/parked-locks.ts';
-import { realClock } from '../../src/base/real-clock.ts';
-import type { Clock } from '../../src/base/time.ts';
-import { type Client, connect, type HeldLock } from '../../src/client/client.ts';
-import { until } from '../support/condition.ts';
-import { entriesOf, type Served, serveNode, serveUpgradedNode } from './served.ts';
+import { LINGER_MS } from '../../../src/api/state/parked-locks.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import type { Clock } from '../../../src/base/time.ts';
+import { type Client, connect, type HeldLock } from '../../../src/client/client.ts';
+import { until } from '../../support/condition.ts';
+import { entriesOf, type Served, serveNode, serveUpgradedNode } from '../served.ts';
 
 interface Scene {
   readonly node: Served;

@@ -1,18 +1,18 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseGpusOrAuto } from '../../../src/cli/terminal/arguments.ts';
-import { NvidiaSmi, SMI_TIMEOUT_MS } from '../../../src/worker/gpus/nvidia-smi.ts';
-import { acquireResources, type Resources } from '../../../src/cli/worker/resources.ts';
-import { until } from '../../support/condition.ts';
+import { parseGpusOrAuto } from '../../src/cli/terminal/arguments.ts';
+import { NvidiaSmi, SMI_TIMEOUT_MS } from '../../src/worker/gpus/nvidia-smi.ts';
+import { acquireResources, type Resources } from '../../src/worker/resources.ts';
+import { until } from '../support/condition.ts';
 import {
   cardUuid,
   type FakeCard,
   gpuMachine,
   migUuid,
   smiScript,
-} from '../../support/nvidia-smi.ts';
-import { VirtualClock } from '../../support/virtual-clock.ts';
+} from '../support/nvidia-smi.ts';
+import { VirtualClock } from '../support/virtual-clock.ts';
 
 interface Worker extends Resources {
   /** The value of `CUDA_VISIBLE_DEVICES` for an item that takes all GPUs. */

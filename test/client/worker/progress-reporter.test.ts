@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ProgressReporter } from '../../src/client/worker/progress-reporter.ts';
-import { VirtualClock } from '../support/virtual-clock.ts';
+import { ProgressReporter } from '../../../src/client/worker/progress-reporter.ts';
+import { VirtualClock } from '../../support/virtual-clock.ts';
 
 const ITEM = { work_id: 'w1', token: 7 };
 

@@ -2,14 +2,14 @@
 import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { decodeEntry, encodeCommand } from '../../../src/log/format/command.ts';
-import { splitFrames, stampFrame } from '../../../src/log/format/frame.ts';
-import { blockOf, encodeBlock } from '../../../src/log/store/block.ts';
-import { MAIN, startSigning, write } from '../../protocols/checkpoints/signing-node.ts';
-import { until } from '../../support/condition.ts';
-import { temporaryFolder } from '../../support/folder.ts';
-import { asked, quorate } from '../command.ts';
-import { tamper } from './written-directory.ts';
+import { decodeEntry, encodeCommand } from '../../../../src/log/format/command.ts';
+import { splitFrames, stampFrame } from '../../../../src/log/format/frame.ts';
+import { blockOf, encodeBlock } from '../../../../src/log/store/block.ts';
+import { MAIN, startSigning, write } from '../../../protocols/checkpoints/signing-node.ts';
+import { until } from '../../../support/condition.ts';
+import { temporaryFolder } from '../../../support/folder.ts';
+import { asked, quorate } from '../../command.ts';
+import { tamper } from '../written-directory.ts';
 
 const log = (...words: string[]) => quorate(['log', ...words]);
 

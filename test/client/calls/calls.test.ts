@@ -2,10 +2,10 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { array, assert, asyncProperty, constantFrom } from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { handleClientError } from '../../src/api/server/fallbacks.ts';
-import { connect } from '../../src/client/client.ts';
-import { realClock } from '../../src/base/real-clock.ts';
-import { failing, type Fate, hurried, serveNode } from './served.ts';
+import { handleClientError } from '../../../src/api/server/fallbacks.ts';
+import { connect } from '../../../src/client/client.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { failing, type Fate, hurried, serveNode } from '../served.ts';
 
 /** A server that answers as it is told, for what no healthy node says. */
 async function serve(listener: RequestListener): Promise<string> {

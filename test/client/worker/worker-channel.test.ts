@@ -1,13 +1,13 @@
 /** A worker uses one websocket for its requests and its subscription. */
 import { expect, test } from 'vitest';
-import { connect, type WorkHandler } from '../../src/client/client.ts';
+import { connect, type WorkHandler } from '../../../src/client/client.ts';
 import {
   type Environment,
   realEnvironment,
   type Socket,
-} from '../../src/client/connection/environment.ts';
-import { Asking } from '../api/ask.ts';
-import { until } from '../support/api/running-node.ts';
+} from '../../../src/client/connection/environment.ts';
+import { Asking } from '../../api/ask.ts';
+import { until } from '../../support/api/running-node.ts';
 import {
   hurried,
   meddledWith,
@@ -16,7 +16,7 @@ import {
   serveNode,
   serveUpgradedNode,
   startWorker,
-} from './served.ts';
+} from '../served.ts';
 
 async function ends({ server }: Served, work_id: string, status: string): Promise<object> {
   const ask = new Asking(server);

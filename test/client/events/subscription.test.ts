@@ -3,9 +3,9 @@ import type { AddressInfo } from 'node:net';
 import { array, assert, asyncProperty, integer } from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
-import { connect, type LogEntry } from '../../src/client/client.ts';
-import { realEnvironment, type Socket } from '../../src/client/connection/environment.ts';
-import { hurried, serveNode } from './served.ts';
+import { connect, type LogEntry } from '../../../src/client/client.ts';
+import { realEnvironment, type Socket } from '../../../src/client/connection/environment.ts';
+import { hurried, serveNode } from '../served.ts';
 
 /** Sockets that the test can cut, as a network would. */
 class Cables {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { serveNode } from './served.ts';
+import { connect } from '../../../src/client/client.ts';
+import { serveNode } from '../served.ts';
 
 test('items whose ids are words of a path are read back', async () => {
   const { work } = connect((await serveNode()).url);

@@ -2,14 +2,14 @@
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
 import {
   type Environment,
   realEnvironment,
   type Socket,
-} from '../../src/client/connection/environment.ts';
-import { realClock } from '../../src/base/real-clock.ts';
-import { until } from '../support/api/running-node.ts';
+} from '../../../src/client/connection/environment.ts';
+import { realClock } from '../../../src/base/real-clock.ts';
+import { until } from '../../support/api/running-node.ts';
 import {
   entriesOf,
   meddledWith,
@@ -18,7 +18,7 @@ import {
   serveNode,
   serveUpgradedNode,
   startWorker,
-} from './served.ts';
+} from '../served.ts';
 
 function times<Value>(count: number, make: (number: number) => Value): Value[] {
   return Array.from({ length: count }, (_, number) => make(number));
