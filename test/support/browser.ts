@@ -1,13 +1,13 @@
-/** The dashboard in Debian's Chromium, and what must never be wrong with a page. */
+/** Opens the dashboard in Chromium, and checks pages for errors, accessibility and overflow. */
 import { join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type ConsoleMessage, type Page } from 'playwright-core';
 
-/** Another browser of the Chromium family may be named. */
+/** Set `CHROMIUM` to use another Chromium-based browser. */
 const CHROMIUM = process.env['CHROMIUM'] ?? '/usr/bin/chromium';
 const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
-/** What takes a second takes many on a machine that has other things to do. */
+/** The default timeout of page actions. It is long enough for a busy machine. */
 const ANSWER_MS_MAX = 120_000;
 
 export const LOOKS = [
@@ -30,11 +30,11 @@ export function launchBrowser(): Promise<Browser> {
 
 export interface Visit {
   readonly page: Page;
-  /** Errors on the console, exceptions, and requests that left the node. */
+  /** Console errors, uncaught exceptions, and requests to other hosts. */
   readonly faults: string[];
 }
 
-/** Chromium logs every response with an error status. These are answers that the page shows as a state. */
+/** Chromium logs every response with an error status. The dashboard handles these responses. */
 const EXPECTED = /status of 409.*\/output\?|status of 503.*[?&]at(?:_time)?=/;
 
 function isFault(line: ConsoleMessage): boolean {
@@ -64,7 +64,7 @@ export async function visit(by: Browser, url: string, look: Look = LOOKS[0]): Pr
   return { page, faults };
 }
 
-/** Changes the look of a page that is open, which costs far less than opening another. */
+/** Changes the width and colour scheme of an open page, which is much faster than opening another. */
 export async function changeLook(page: Page, { width, colorScheme }: Look): Promise<void> {
   await page.setViewportSize({ width, height: HEIGHT });
   await page.emulateMedia({ colorScheme });
@@ -75,7 +75,7 @@ export async function changeLook(page: Page, { width, colorScheme }: Look): Prom
 const TWO_FRAMES =
   'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))';
 
-/** Shows a view and waits until it has its first answers. */
+/** Navigates to a view, and waits until it has loaded. */
 export async function show(page: Page, view: string): Promise<void> {
   await page.locator('.shell').waitFor();
   await page.evaluate(`new Promise((done) => {
@@ -87,7 +87,7 @@ export async function show(page: Page, view: string): Promise<void> {
   await settle(page);
 }
 
-/** Waits until the view has the answers for its address. */
+/** Waits until the current view has loaded its data. */
 export async function settle(page: Page): Promise<void> {
   await page.evaluate(TWO_FRAMES);
   const unfinished = page.getByText('Loading…').or(page.locator('[aria-busy=true]'));
@@ -101,7 +101,7 @@ export async function photograph(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(directory, `${name.replaceAll(/\W/g, '-')}.png`) });
 }
 
-/** What is wrong with the page as it stands: accessibility, and scrolling sideways. */
+/** Returns the page's accessibility violations and horizontal overflow. */
 export async function wrongWith(page: Page): Promise<readonly string[]> {
   const beyond = Number(await page.evaluate('document.documentElement.scrollWidth - innerWidth'));
   if ((await page.evaluate('typeof axe')) === 'undefined') await page.evaluate(axe.source);

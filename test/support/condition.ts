@@ -1,9 +1,9 @@
-/** Waiting for something to become true: tests never sleep, they look again until a deadline. */
+/** Waits for conditions with a deadline, so that tests need no fixed sleeps. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-/** A long wait looks less often: each look may be a request, which takes the processor from what is waited for. */
+/** The polling interval grows with the wait, because polls compete for CPU with the code under test. */
 const LOOK_AGAIN_MS = { least: 5, most: 25, shareOfWait: 1 / 20 };
-/** What takes a second takes many on a machine that has other things to do: this is for what never comes. */
+/** The default deadline. It is long enough for a busy machine. */
 const PATIENCE_MS = 120_000;
 
 /** Resolves with the first value that is neither undefined nor false. @throws after `within` ms, naming `what` */

@@ -1,4 +1,4 @@
-/** Folders that are gone when their test is over, in memory where the machine has room for it. */
+/** Temporary folders that are deleted when the test finishes. */
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,12 +7,12 @@ import { onTestFinished } from 'vitest';
 
 const MEMORY = '/dev/shm';
 
-/** On the disk, as the directory of a node usually is. */
+/** Creates a folder in the system's temporary directory. */
 export function temporaryFolder(): Promise<string> {
   return folderIn(tmpdir());
 }
 
-/** For what is large and short-lived, and whose own durability nobody asks about. */
+/** Creates a folder in memory if possible, for large data that need not be durable. */
 export function memoryFolder(): Promise<string> {
   return folderIn(existsSync(MEMORY) ? MEMORY : tmpdir());
 }

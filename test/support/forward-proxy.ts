@@ -1,4 +1,4 @@
-/** An HTTP proxy on loopback. It records what it is asked for, and leads every request to one port on loopback. */
+/** An HTTP proxy on loopback. It records every request, and forwards it to one fixed loopback port. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { type AddressInfo, connect, type Socket } from 'node:net';

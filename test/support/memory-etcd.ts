@@ -1,6 +1,6 @@
 /**
- * An etcd in memory, behind the port of the engine. It keeps the limits and the traps of the real one: deleting frees
- * nothing before a compaction, NOSPACE may come for a transaction that was applied, and a restore revives leases.
+ * An in-memory `EtcdStore` with the limits and pitfalls of real etcd: deleting frees no space before a compaction, an
+ * applied transaction may still fail with NOSPACE, and a restore revives leases.
  */
 import { setImmediate as turn } from 'node:timers/promises';
 import { realClock } from '../../src/base/real-clock.ts';
@@ -27,11 +27,11 @@ const OPERATIONS_MAX = 128;
 const TTL_SECONDS_MIN = 2;
 const ENDPOINT = 'memory:2379';
 
-/** What lies between a client and etcd. */
+/** The transport between a client and etcd. */
 export interface Way {
-  /** Carries a call there, and its result back. */
+  /** Runs a call on the server, and returns its result. */
   call<Result>(run: () => Result): Promise<Result>;
-  /** Carries the messages of watches, in order. */
+  /** Delivers watch notifications in order. */
   notify(task: () => void): void;
 }
 

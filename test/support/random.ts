@@ -1,10 +1,7 @@
-/**
- * Chance that can be repeated: mulberry32 (Tommy Ettinger, public domain), 32 bits of state, one seed.
- * Good enough to vary loads and samples; nothing secret is ever drawn from it.
- */
+/** Seeded random numbers from mulberry32 (Tommy Ettinger, public domain). Not suitable for secrets. */
 export type Random = () => number;
 
-/** @returns a function that draws numbers in [0, 1), the same ones for the same seed */
+/** Returns a deterministic generator of numbers in [0, 1). */
 export function seeded(seed: number): Random {
   let state = Math.trunc(seed);
   return () => {
@@ -19,7 +16,7 @@ export function between(random: Random, least: number, most: number): number {
   return least + Math.floor(random() * (most - least + 1));
 }
 
-/** Draws one of `choices` with the weight that stands beside it. */
+/** Picks a choice with a probability proportional to its weight. */
 export function weighted<Choice>(
   random: Random,
   choices: readonly (readonly [choice: Choice, weight: number])[],

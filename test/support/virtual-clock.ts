@@ -1,7 +1,4 @@
-/**
- * Time that a test moves: nothing happens by itself. Due tasks run in the order of their deadlines, and
- * of two with one deadline the one that was set first.
- */
+/** A clock that only a test advances. Tasks run in deadline order, and tasks with equal deadlines in scheduling order. */
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Clock, Milliseconds } from '../../src/base/time.ts';
 
@@ -10,7 +7,7 @@ interface Task {
   readonly run: () => void;
 }
 
-/** Turns of the event loop after each task: what it began goes as far as it can without a disk. */
+/** The event-loop turns after each task, in which its asynchronous work runs until it needs I/O. */
 const TURNS = 8;
 
 export async function turns(count = TURNS): Promise<void> {
@@ -26,7 +23,7 @@ export class VirtualClock implements Clock {
     this.#wall = wall;
   }
 
-  /** How many tasks wait. */
+  /** The number of pending tasks. */
   get waiting(): number {
     return this.#tasks.length;
   }
@@ -48,14 +45,14 @@ export class VirtualClock implements Clock {
   after(delay: Milliseconds, run: () => void): () => void {
     const task = { due: this.#monotonic + delay, run };
     this.#tasks.push(task);
-    // Sorting is stable: of equals, the one that was set first stays first.
+    // The sort is stable, so tasks with equal deadlines keep their order.
     this.#tasks.sort((one, other) => one.due - other.due);
     return () => {
       this.#tasks = this.#tasks.filter((other) => other !== task);
     };
   }
 
-  /** Lets time go by, and everything happen that is due meanwhile. */
+  /** Advances the clock, and runs the tasks that become due. */
   async advance(milliseconds: Milliseconds): Promise<void> {
     const end = this.#monotonic + milliseconds;
     for (let task = this.#dueBy(end); task !== undefined; task = this.#dueBy(end)) {

@@ -1,4 +1,4 @@
-/** A client of the stream that keeps what it hears, checks the chain, and can stop listening. */
+/** A stream client that records the messages it receives, and counts gaps between frames. */
 import { WebSocket } from 'ws';
 import { until } from './running-node.ts';
 
@@ -13,15 +13,15 @@ interface Entries {
   readonly items: readonly { readonly index: number }[];
 }
 
-/** Where each kind of message says that the subscriber is. */
+/** The field that holds the subscriber's position, by message kind. */
 const PLACE: Readonly<Record<string, string>> = { subscribed: 'after', progress: 'covered' };
 
 export class Listening {
   readonly socket: WebSocket;
   readonly heard: Heard[] = [];
-  /** Indices in the order they came. */
+  /** The indexes of the received entries, in order of arrival. */
   readonly indices: number[] = [];
-  /** Where the chain of frames ended, and whether it ever broke. */
+  /** The last index that the stream has covered. */
   covered: number;
   broken = 0;
   frames = 0;
@@ -37,7 +37,7 @@ export class Listening {
     socket.on('error', () => undefined);
   }
 
-  /** Over a real socket. */
+  /** Subscribes over a real websocket. */
   static async connect(
     url: string,
     query = 'after=0',

@@ -1,6 +1,6 @@
 /**
- * A whole node without a port: the real log on the real disk, the engine of one voter, the rules of main,
- * and the server in front of them. `inject` and `injectWS` are its clients.
+ * An in-process node with a real log, a single-voter engine and the HTTP server. It opens no port: tests call it with
+ * `inject` and `injectWS`.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -43,7 +43,7 @@ const NO_GOSSIP: ServedNode['swim'] = {
 };
 
 const MAIN = { id: 'main', incarnation: 0 } as const;
-/** For what never comes: a machine that is busy with other things makes everything else late. */
+/** The minimum length of a timeout, so that a busy machine does not trigger it. */
 const PATIENCE_MS = 120_000;
 
 export interface RunningNode {
@@ -57,19 +57,19 @@ export interface RunningNode {
 }
 
 export interface NodeChanges {
-  /** Replaces parts of what the server is told of the node. */
+  /** Overrides fields of the node that the server receives. */
   readonly served?: Partial<ServedNode>;
-  /** A fault of the rules is what the test is about: it is not one of the test. */
+  /** If set, `stop` does not throw the errors that the node reported. */
   readonly mayFail?: boolean;
-  /** Who may do what; left out, whoever asks everything. */
+  /** The access rules. Default: every caller may do everything. */
   readonly access?: Access;
   readonly retention?: Parameters<typeof Group.open>[0]['retention'];
 }
 
-/** From here on a wait is a time-out, which no test means to see: five seconds are little for a busy machine. */
+/** Timers of at least this length are treated as timeouts. */
 const TIME_OUT_MS = 5_000;
 
-/** As the real clock, but for time-outs: those are minutes. */
+/** Like `realClock.after`, but extends timeouts to `PATIENCE_MS`. */
 function afterLong(delay: number, task: () => void): () => void {
   return realClock.after(delay < TIME_OUT_MS ? delay : Math.max(delay, PATIENCE_MS), task);
 }

@@ -1,45 +1,45 @@
 /**
- * Scenarios as text: one step a line, what must hold after it in lines that begin with `expect`.
+ * Runs Raft scenarios written as text. Each line is a step, or an assertion that begins with `expect`.
  *
  * ```
- *  # A comment; the first one is what the scenario shows.
+ *  # A comment; the first one is the title.
  *  nodes a b c                    voters of a new group
- *  spare d                        an empty store that nobody knows
+ *  spare d                        an empty store outside the group
  *  log a 1 1 2                    terms of the entries a has before the start; `term 3` may follow, and `commit 2`
- *  set promotion_lag 4            a bound, or a time of the rules
- *  start [a …]                    all, or some
+ *  set promotion_lag 4            sets a bound or a timing parameter
+ *  start [a …]                    starts the named nodes, or all
  *  campaign a                     time passes until a asks for votes; nobody else is woken
  *  advance 100 [a …]              time passes; all, or only these are woken
- *  live 1000 [a …]                time passes, and what these say arrives within ten milliseconds
- *  luck a 0.2                     what a draws from now on: where in (T, 2T) it loses its patience
- *  deliver [a …]                  messages and writes, until nothing moves among these
- *  deliver a > b [n]              only what lies there already
- *  drop a > b   repeat a > b   swap a > b (in the order opposite to that in which they were sent)
+ *  live 1000 [a …]                time passes, and their messages arrive within ten milliseconds
+ *  luck a 0.2                     fixes a's random number, and so its election timeout in (T, 2T)
+ *  deliver [a …]                  messages and writes, until these nodes are idle
+ *  deliver a > b [n]              only the messages that are already queued
+ *  drop a > b   repeat a > b   swap a > b (reverses the queued messages)
  *  cut a b   cut a > b   heal
  *  disk a waits | goes on | fails     persist a [n]
- *  reads a wait                   what a fetches from its disk comes one by one, by `finish read a`
+ *  reads a wait                   each disk read of a waits for `finish read a`
  *  crash a   restart a   wipe a   forget a 3      the disk of a, which is down, loses entries from 3 on;
  *                                 the others see its connections break
  *  propose a x y …   read a r   transfer a t [b]   change a c voters a b learners d
  *  compact a 3                    a snapshot of what is applied, and a log that begins after 3
- *  send snapshot a > b            what a was asked for arrives; `lose snapshot a > b`: it does not;
- *                                 `offer snapshot a > b`: it arrives though nobody asked
+ *  send snapshot a > b            the requested snapshot arrives; `lose snapshot a > b`: it does not;
+ *                                 `offer snapshot a > b`: it arrives unrequested
  *  suspect a b   trust a b   unreachable a b
  *  tell b request_vote from a term 2 last 1.3 [pre] [transfer]
  *  tell b append_entries from a term 2 previous 1.3 terms 1 2 commit 2
  *  tell b heartbeat from a term 2 previous 1.3 commit 2 [round 5]
  *  tell b request_vote_response from a term 2 [pre] [granted] [stale] [asked a/2] [late]
- *                                 `late`: to an earlier question than the one that b asked last
+ *                                 `late`: responds to an outdated request of b
  *  tell b append_entries_response from a term 2 match 3
  *  tell b timeout_now from a term 2
  *  tell b read_index_response from a term 2 at 3
- *  committed b 2.3                b hears from its leader, beside its messages, that this is committed
+ *  committed b 2.3                b learns outside Raft's messages that this entry is committed
  *
  *  expect a role leader           also term, leader, commit, applied, last, vote, durable
- *  expect a log 1 1 2             terms of its entries; `machine as b`: the same was applied
- *  expect a wants 1               so many snapshots its host is asked for
+ *  expect a log 1 1 2             terms of its entries; `machine as b`: same state as b
+ *  expect a wants 1               the number of pending snapshot requests
  *  expect a members a b | - | d   voters, outgoing, learners
- *  expect x committed             what became of what was asked; `open`: nothing yet
+ *  expect x committed             the result of request x, or `open` while it is pending
  *  expect a > b append_entries {"entries": 2, "commit": 1}     the next such message that waits
  *  expect a > b nothing
  *  expect peer a b {"match": 3}
@@ -57,7 +57,7 @@ import { type Actor, Stage } from './stage.ts';
 type Words = readonly string[];
 type Step = (stage: Stage, words: Words) => void;
 
-/** @throws an error that names the line, when a core throws or something expected does not hold */
+/** Runs a scenario. If a step or an assertion fails, throws an error that names the line. */
 export function play(text: string, make: CoreMaker): void {
   const stage = new Stage(make);
   for (const [at, line] of text.split('\n').entries()) {
@@ -75,7 +75,7 @@ export function play(text: string, make: CoreMaker): void {
   }
 }
 
-/** What a scenario shows: its first comment. */
+/** Returns the leading comment of a scenario. */
 export function titleOf(text: string): string {
   const lines = text.split('\n');
   const end = lines.findIndex((line) => !line.startsWith('#'));
@@ -85,7 +85,7 @@ export function titleOf(text: string): string {
     .join(' ');
 }
 
-/** Who has not asked for votes by then never will. */
+/** How long `campaign` waits for the node to request votes. */
 const PATIENCE_MS = 10_000;
 
 const STEPS: { readonly [verb: string]: Step } = {
@@ -159,7 +159,7 @@ const STEPS: { readonly [verb: string]: Step } = {
   restart: (stage, [id = '']) => stage.start(stage.actor(id)),
   forget: (stage, [id = '', from]) => {
     stage.actor(id).durable.truncate(Number(from));
-    // A disk loses writes only when its machine goes down, and the connections of a machine end with it.
+    // A disk loses writes only when its machine goes down, which also breaks its connections.
     for (const other of stage.actors.values())
       if (other.core !== undefined) stage.step(other, { kind: 'unreachable', peer: id });
   },
@@ -335,7 +335,7 @@ function forged(stage: Stage, { to, kind, words }: Forged): Message {
   }
 }
 
-/** What `to` asked in this term; in another one, its newest question of the kind. */
+/** Returns the id of the actor's vote request in `term`, or else of its newest request of that kind. */
 function questionOf({ asked }: Actor, term: number, pre: boolean): number {
   const ofKind = asked.filter((request) => request.pre === pre);
   const found = ofKind.find((request) => request.term === term) ?? ofKind[0];
@@ -436,7 +436,7 @@ function equal(found: unknown, wanted: unknown): void {
   if (found !== wanted) throw new Error(`it is ${String(found)}, not ${String(wanted)}`);
 }
 
-/** Everybody at the moment of a failure. */
+/** Formats the state of all nodes and the queued messages for an error report. */
 function told(stage: Stage): string {
   const actors = [...stage.actors.values()].map((actor) => {
     const log = actor.image.entries.map(({ term }) => term).join(' ');

@@ -1,7 +1,4 @@
-/**
- * Named cores on a stage where nothing happens by itself: messages lie in a queue until they are
- * delivered, writes are finished unless a disk waits, and time passes when a scenario says so.
- */
+/** Raft cores under manual control. Messages, disk writes and time advance only when a scenario step moves them. */
 import type { Configuration, Member } from '../../../src/protocols/raft/core/configuration.ts';
 import type { Entry } from '../../../src/protocols/raft/core/entry.ts';
 import type {
@@ -30,7 +27,7 @@ export const RULES: Rules = {
     disk_timeout: 1_000,
     quorum_timeout: 300,
     news: 0,
-    // Scenarios wake who they like; nobody was stopped.
+    // Disables stall detection, because scenarios leave nodes unwoken for long periods.
     stall: 1_000_000,
     quiesce_after: Infinity,
     absence: 5_000,
@@ -49,7 +46,7 @@ export const RULES: Rules = {
   },
 };
 
-/** A scenario that goes on for so many deliveries never comes to rest. */
+/** The number of deliveries after which a scenario counts as livelocked. */
 const DELIVERIES_MOST = 5_000;
 const TICK_MS = 10;
 
@@ -61,19 +58,19 @@ export class Actor {
   core: Core | undefined;
   pending: Write[] = [];
   waits = false;
-  /** Answers of the disk to `fetch`. */
+  /** The results of `fetch` that are not delivered yet. */
   reads: Input[] = [];
   readsWait = false;
   applied = 0;
   digest = 0;
-  /** Asked of its host, and not yet answered. */
+  /** The snapshot transfers that the core has requested and that are still pending. */
   wantsSnapshot: { peer: string; at_least: number }[] = [];
   received: Snapshot[] = [];
   nextWake: number | undefined;
-  /** What the core draws, in [0, 1). */
+  /** The core's source of random numbers in [0, 1). */
   draw = (): number => 0.5;
   readonly settled = new Map<number, RequestResult>();
-  /** Its requests for votes, newest first. */
+  /** The vote requests that the core has sent, newest first. */
   readonly asked: RequestVote[] = [];
 
   constructor(id: string, image: LogImage) {
@@ -106,7 +103,7 @@ export class Stage {
     return actor;
   }
 
-  /** The voters of a new group; nobody runs yet. */
+  /** Creates the voters of a new group, without starting them. */
   found(ids: readonly string[]): void {
     const voters: Member[] = ids.map((id) => ({ id, store: `${id}/1`, addresses: [] }));
     const configuration: Configuration = { voters, outgoing: [], learners: [] };
@@ -162,20 +159,20 @@ export class Stage {
     this.#turn(actor);
   }
 
-  /** A number for something that is asked under a name. */
+  /** Allocates a request id, which the scenario refers to by `name`. */
   named(name: string, actor: Actor): number {
     this.#lastId += 1;
     this.ids.set(name, { id: this.#lastId, actor });
     return this.#lastId;
   }
 
-  /** Delivers until nothing moves among these, messages in the order in which they were sent. */
+  /** Completes writes and delivers messages in order, until the given nodes are idle. */
   deliver(among: ReadonlySet<string>): void {
     for (let count = 0; count < DELIVERIES_MOST; count += 1) if (!this.#deliverOne(among)) return;
     throw new Error('it never comes to rest');
   }
 
-  /** Delivers what is in the queue from one to another, and nothing that follows from it. */
+  /** Delivers up to `count` messages that are already queued on one link. */
   deliverFrom(from: string, to: string, count: number): void {
     let left = count;
     for (const message of this.queue.filter((one) => one.from === from && one.to === to)) {
@@ -195,13 +192,13 @@ export class Stage {
     this.step(actor, { kind: 'persisted', seq: last.seq });
   }
 
-  /** Time passes for everybody; those named are woken when they want to be. */
+  /** Advances time. Only the timers of the nodes in `woken` fire. */
   pass(milliseconds: number, woken: ReadonlySet<string>, until: () => boolean): void {
     const end = this.now + milliseconds;
     while (this.now < end && !until()) this.#tick(woken);
   }
 
-  /** Time passes, and what these say to one another in a tick has arrived, and been answered, at its end. */
+  /** Advances time, and delivers all messages among the given nodes after each tick. */
   live(milliseconds: number, among: ReadonlySet<string>): void {
     const end = this.now + milliseconds;
     while (this.now < end) {
@@ -250,7 +247,7 @@ export class Stage {
     while (!actor.readsWait && actor.reads.length > 0) this.finishRead(actor);
   }
 
-  /** What was read from the disk when it was asked for comes back. */
+  /** Completes the oldest pending disk read. */
   finishRead(actor: Actor): void {
     const read = actor.reads.shift();
     if (read === undefined) throw new Error(`${actor.id} reads nothing`);
@@ -308,7 +305,7 @@ export class Stage {
     return true;
   }
 
-  /** Equal places of logs that were filled before the start hold equal frames. */
+  /** Returns a frame that depends only on term and index, so that prefilled logs match. */
   #oldFrame(term: number, index: number): Uint8Array {
     return frameOf('command', 1_000_000 + term * 1_000 + index);
   }

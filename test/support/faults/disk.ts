@@ -1,4 +1,4 @@
-/** A small file system of its own: one that can be filled and emptied, grown, or made read-only. */
+/** A small file system that a test can fill, empty, grow or make read-only. */
 import { spawnSync } from 'node:child_process';
 import { mkdir, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,26 +13,26 @@ export class SmallDisk {
     this.directory = directory;
   }
 
-  /** In memory, mounted at a directory that must not exist yet. */
+  /** Mounts a tmpfs at `directory`, which must not exist yet. */
   static async create(directory: string, mebibytes: number): Promise<SmallDisk> {
     await mkdir(directory);
     await tool('mount', '-t', 'tmpfs', '-o', `size=${mebibytes}M`, 'tmpfs', directory);
     return new SmallDisk(directory);
   }
 
-  /** Nobody can write more than `leaving` bytes from now on. */
+  /** Fills the disk until only `leaving` bytes are free. */
   async fill(leaving = 0): Promise<void> {
     await this.empty();
     const bytes = (await this.free()) - leaving;
     if (bytes > 0) await tool('fallocate', '-l', String(bytes), join(this.directory, BALLAST));
   }
 
-  /** There is room again. */
+  /** Frees the space that `fill` took. */
   async empty(): Promise<void> {
     await rm(join(this.directory, BALLAST), { force: true });
   }
 
-  /** Bytes. */
+  /** Returns the free space in bytes. */
   async free(): Promise<number> {
     const { bavail, bsize } = await statfs(this.directory);
     return bavail * bsize;
@@ -50,13 +50,13 @@ export class SmallDisk {
     await tool('mount', '-o', 'remount,rw', this.directory);
   }
 
-  /** Nobody may have anything open on it any more. */
+  /** Unmounts the disk. All files on it must be closed. */
   async remove(): Promise<void> {
     await tool('umount', this.directory);
     await rm(this.directory, { recursive: true });
   }
 
-  /** At once, for a process that ends: what is open on it goes on until it is closed. */
+  /** Unmounts synchronously, for exit handlers. Open files stay usable until they are closed. */
   abandon(): void {
     spawnSync('umount', ['--lazy', this.directory], { stdio: 'ignore' });
   }

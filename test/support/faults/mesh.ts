@@ -1,9 +1,9 @@
 /**
- * The links of a whole cluster: one for each peer that dials and each that is dialled, so that what one
- * tells another can be stopped whoever of the two had dialled.
+ * One TCP proxy for each ordered pair of nodes. Traffic from one node to another can be blocked regardless of which
+ * node opened the connection.
  *
  * ```
- *   a ── link a▸b: there ──▶ b        what a says to b goes there on a▸b
+ *   a ── link a▸b: there ──▶ b        traffic from a to b goes there on a▸b
  *   a ◀── link a▸b: back ─── b                     and back on b▸a
  *   a ◀── link b▸a: there ── b
  *   a ── link b▸a: back ───▶ b
@@ -12,7 +12,6 @@
 import { type Condition, HELD, Link, OPEN } from './proxy.ts';
 import type { Ways } from './ways.ts';
 
-/** As much of a node as its peers need. */
 export interface Peer {
   readonly id: string;
   readonly raftPort: number;
@@ -42,7 +41,7 @@ export class Mesh implements Ways {
     );
   }
 
-  /** Where `dialler` finds `target`. */
+  /** Returns the proxy port through which `dialler` reaches `target`. */
   port(dialler: string, target: string): number {
     return this.link(dialler, target).port;
   }
@@ -53,20 +52,20 @@ export class Mesh implements Ways {
     return link;
   }
 
-  /** What `from` says to `to`, whoever dialled. */
+  /** Sets the condition of the traffic from `from` to `to`, regardless of which node dialled. */
   set(from: string, to: string, condition: Condition): void {
     this.link(from, to).set('there', condition);
     this.link(to, from).set('back', condition);
   }
 
-  /** Both ways between everybody of different groups; who is in none is alone. */
+  /** Applies the condition to all traffic between groups. An unlisted node is a group of its own. */
   partition(groups: readonly (readonly string[])[], condition: Condition = HELD): void {
     const groupOf = (id: string): unknown => groups.find((group) => group.includes(id)) ?? id;
     for (const [from, to] of this.#pairs())
       if (groupOf(from) !== groupOf(to)) this.set(from, to, condition);
   }
 
-  /** Everything between these two is reset, and refused from now on. */
+  /** Resets the connections between two nodes, and refuses new ones. */
   cut(one: string, other: string): void {
     this.link(one, other).cut();
     this.link(other, one).cut();
@@ -85,7 +84,7 @@ export class Mesh implements Ways {
     for (const link of this.#links.values()) link.heal();
   }
 
-  /** All links go their normal way, as slowly as this. */
+  /** Sets the delay of all links. 0 removes the delay. */
   slow(milliseconds: number): void {
     const condition: Condition = milliseconds === 0 ? OPEN : { kind: 'slow', milliseconds };
     for (const [from, to] of this.#pairs()) this.set(from, to, condition);

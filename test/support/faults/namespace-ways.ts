@@ -1,27 +1,26 @@
 /**
- * The ways between nodes that stand in network namespaces of their own.
+ * Injects link faults between nodes that run in network namespaces.
  *
- * | condition | here |
+ * | condition | effect |
  * |---|---|
- * | held | packets are lost: nothing arrives, dialling gets no answer, and TCP sends again later and later |
- * | held one way | what the other says arrives, and never hears that it did |
- * | slow | the cable is narrow: what finds no room on it is lost |
- * | cut | a route that says no: dialling fails at once, and what is open falls silent |
+ * | held | packets are dropped, so connection attempts hang and TCP backs off |
+ * | held one way | packets in the other direction arrive, but are never acknowledged |
+ * | slow | bandwidth is limited, and excess packets are dropped |
+ * | cut | a prohibit route makes new connections fail at once, and open connections stall |
  *
- * The last two differ from what proxies do: a cable is narrow for all a node says, and nobody resets a
- * connection.
+ * Unlike with proxies, `slow` affects all outgoing traffic of a node, and `cut` resets no connection.
  */
 import type { NetworkNamespaces } from './namespaces.ts';
 import type { Condition } from './proxy.ts';
 import type { Ways } from './ways.ts';
 
-/** A few heartbeats and a little work go through, and no snapshot in a moment. */
+/** Enough for heartbeats and a light load, but too little for a quick snapshot transfer. */
 const NARROW_KILOBITS = 512;
 
 export class NamespaceWays implements Ways {
   readonly ids: readonly string[];
   readonly #network: NetworkNamespaces;
-  /** Whom each node reaches by a narrow cable only. */
+  /** The peers to which each node's link is slow. A node is throttled while its set is not empty. */
   readonly #narrow: ReadonlyMap<string, Set<string>>;
 
   constructor(ids: readonly string[], network: NetworkNamespaces) {

@@ -1,6 +1,6 @@
 /**
- * Network namespaces: nodes with addresses of their own on one switch, whose cables can be pulled. What a
- * proxy cannot do is real here: packets are lost, dialling gets no answer, and nobody is told.
+ * Gives each node a network namespace and an address on a shared bridge. Unlike a proxy, this can drop packets silently
+ * and make connection attempts hang.
  *
  * ```
  *   host ── bridge 10.213.n.254
@@ -9,10 +9,7 @@
  *             └── …
  * ```
  *
- * unplug: the host's end leaves the bridge; both ends still see a carrier. down: the carrier is gone.
- * drop(a, b): a believes that b has an address nobody has (a permanent neighbour entry), so what it sends to
- * b reaches nobody, and what b sends still arrives: a one-way loss without a packet filter.
- * refuse(a, b): a's routes say that b must not be reached, and dialling fails at once.
+ * `drop` needs no packet filter: a permanent neighbour entry maps the peer to an unused MAC address.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -20,17 +17,17 @@ import { tool } from '../processes/tool.ts';
 
 const NODES_MAX = 250;
 const HOST = 254;
-/** Locally administered, and nobody's. */
+/** A locally administered MAC address that no interface has. */
 const NOBODY = '02:00:00:00:00:fe';
 const DEVICE = 'eth0';
-/** Bytes a slowed cable may send at once, and milliseconds it may keep some waiting; beyond, they are lost. */
+/** The burst size and the queueing limit of a throttled link. Packets beyond them are dropped. */
 const BURST = '32kb';
 const LATENCY = '400ms';
 
 interface Place {
   readonly namespace: string;
   readonly address: string;
-  /** The host's end of the cable. */
+  /** The host's end of the veth pair. */
   readonly cable: string;
 }
 
@@ -46,8 +43,8 @@ export class NetworkNamespaces {
   }
 
   /**
-   * `network`: the first three numbers of all addresses, for nodes that are known by them; unless said, free
-   * ones. @throws saying why, where the machine does not permit it; then nothing is left behind
+   * Creates the namespaces. `network` is the first three octets of their addresses, by default a free subnet. Cleans up
+   * and throws if the machine does not permit namespaces.
    */
   static async create(ids: readonly string[], network?: string): Promise<NetworkNamespaces> {
     if (ids.length > NODES_MAX) throw new Error(`at most ${NODES_MAX} nodes on one switch`);
@@ -78,7 +75,7 @@ export class NetworkNamespaces {
     }
   }
 
-  /** What is put before a command that is to run there; it becomes the command. */
+  /** Returns the command prefix that executes a program in the node's namespace. */
   under(id: string): readonly string[] {
     return ['ip', 'netns', 'exec', this.#place(id).namespace];
   }
@@ -87,17 +84,17 @@ export class NetworkNamespaces {
     return this.#place(id).address;
   }
 
-  /** The first three numbers of all addresses. */
+  /** The first three octets of all addresses. */
   get network(): string {
     return this.#network;
   }
 
-  /** Where nodes find the host. */
+  /** The address at which the nodes reach the host. */
   get hostAddress(): string {
     return `${this.#network}.${HOST}`;
   }
 
-  /** From now on nothing gets through, either way, and nobody is told. */
+  /** Silently drops all traffic of a node. Its interface keeps its carrier. */
   async unplug(id: string): Promise<void> {
     await tool('ip', 'link', 'set', this.#place(id).cable, 'nomaster');
   }
@@ -106,7 +103,7 @@ export class NetworkNamespaces {
     await tool('ip', 'link', 'set', this.#place(id).cable, 'master', this.#bridge);
   }
 
-  /** The node sees that its cable is dead. */
+  /** Takes the link down, so that the node's interface loses its carrier. */
   async down(id: string): Promise<void> {
     await tool('ip', 'link', 'set', this.#place(id).cable, 'down');
   }
@@ -115,7 +112,7 @@ export class NetworkNamespaces {
     await tool('ip', 'link', 'set', this.#place(id).cable, 'up');
   }
 
-  /** What `from` sends to `to` is lost; what `to` sends to `from` arrives. */
+  /** Drops the packets from `from` to `to`. The other direction is not affected. */
   async drop(from: string, to: string): Promise<void> {
     const entry = [this.address(to), 'lladdr', NOBODY, 'dev', DEVICE, 'nud', 'permanent'];
     await this.#in(from, 'ip', 'neigh', 'replace', ...entry);
@@ -125,7 +122,7 @@ export class NetworkNamespaces {
     await this.#in(from, 'ip', 'neigh', 'flush', 'to', this.address(to), 'nud', 'permanent');
   }
 
-  /** What `from` would send to `to` it is told not to, at once. */
+  /** Adds a prohibit route, so that sending from `from` to `to` fails at once. */
   async refuse(from: string, to: string): Promise<void> {
     await this.#in(from, 'ip', 'route', 'replace', 'prohibit', this.address(to));
   }
@@ -134,7 +131,7 @@ export class NetworkNamespaces {
     await this.#in(from, 'ip', 'route', 'flush', 'type', 'prohibit', 'exact', this.address(to));
   }
 
-  /** Both ways between everybody of different groups; the host still reaches all. */
+  /** Drops all packets between groups. The host still reaches every node. */
   async partition(groups: readonly (readonly string[])[]): Promise<void> {
     for (const from of this.#places.keys())
       for (const to of this.#places.keys())
@@ -142,19 +139,19 @@ export class NetworkNamespaces {
           await this.drop(from, to);
   }
 
-  /** What the node sends goes at most this fast. */
+  /** Limits the node's outgoing bandwidth, in kbit/s. */
   async slow(id: string, kilobits: number): Promise<void> {
     const rate = ['rate', `${kilobits}kbit`, 'burst', BURST, 'latency', LATENCY];
     await this.#in(id, 'tc', 'qdisc', 'replace', 'dev', DEVICE, 'root', 'tbf', ...rate);
   }
 
-  /** As fast as it can again. */
+  /** Removes the bandwidth limit. */
   async widen(id: string): Promise<void> {
-    // There may be nothing to take away.
+    // The command fails if no limit is set.
     await this.#in(id, 'tc', 'qdisc', 'del', 'dev', DEVICE, 'root').catch(() => undefined);
   }
 
-  /** As it was in the beginning. */
+  /** Removes all network faults. */
   async heal(): Promise<void> {
     for (const [id, { cable }] of this.#places) {
       await tool('ip', 'link', 'set', cable, 'up', 'master', this.#bridge);
@@ -165,20 +162,20 @@ export class NetworkNamespaces {
   }
 
   /**
-   * Namespaces go when the last process in them is gone, and what it had still to say is given up, which takes
-   * minutes; cables and switch go at once.
+   * Deletes the namespaces, veth pairs and bridge. The pairs are deleted explicitly, because unsent data can keep a
+   * namespace alive for minutes.
    */
   async remove(): Promise<void> {
     for (const words of this.#removal) await tool('ip', ...words).catch(() => undefined);
   }
 
-  /** The same in a process that is about to exit and can wait for nothing. */
+  /** A synchronous `remove`, for exit handlers. */
   abandon(): void {
     for (const words of this.#removal)
       try {
         execFileSync('ip', words, { stdio: 'ignore' });
       } catch {
-        // It is gone already.
+        // Already deleted.
       }
   }
 
@@ -220,7 +217,7 @@ export class NetworkNamespaces {
   }
 }
 
-/** Its first three numbers. @throws where the one that is wanted is taken */
+/** Returns the first three octets of an unused subnet. Throws if `wanted` is in use. */
 async function freeNetwork(wanted: string | undefined): Promise<string> {
   const taken = await tool('ip', '-4', '-o', 'addr');
   if (wanted !== undefined) {

@@ -1,13 +1,11 @@
 /**
- * What goes wrong, when: a plan drawn from a seed, and its execution with a log of what really happened.
- *
- * The plan is data, so a run can be shown before it begins and repeated afterwards. Never are more nodes in
- * trouble at once than the plan allows, so that a quorum lives if it is told to leave one.
+ * Generates a fault schedule from a seed, runs it, and reports the actual times. The schedule is plain data, so it can
+ * be printed and repeated. It limits how many nodes are affected at once, so that a quorum can survive.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { between, type Random, seeded, weighted } from '../random.ts';
 
-/** Whom a fault needs: a node, two in an order, or nobody in particular (a transfer, a change of voters). */
+/** The target of a fault: one node, an ordered pair, or the cluster (such as a leadership transfer). */
 export type Reach = 'node' | 'pair' | 'cluster';
 
 const SIZES: Readonly<Record<Reach, number>> = { node: 1, pair: 2, cluster: 0 };
@@ -20,27 +18,27 @@ export interface FaultKind {
 
 export interface PlanOptions {
   readonly seed: number;
-  /** How long to go on. */
+  /** The length of the schedule. */
   readonly milliseconds: number;
   readonly nodes: readonly string[];
   readonly kinds: readonly FaultKind[];
-  /** Between the beginnings of two faults, least and most. */
+  /** The minimum and maximum time between the starts of two faults. */
   readonly gapMs: readonly [number, number];
-  /** From the beginning of a fault to its end. */
+  /** The minimum and maximum duration of a fault. */
   readonly lastsMs: readonly [number, number];
-  /** Nodes in trouble at once; of a pair both. No node is in two troubles. */
+  /** The most nodes that are affected at once. A pair counts as two. Faults on one node never overlap. */
   readonly troubledMax: number;
 }
 
 export interface PlannedFault {
   readonly kind: string;
   readonly nodes: readonly string[];
-  /** Milliseconds from the beginning. */
+  /** Milliseconds since the start of the run. */
   readonly at: number;
   readonly until: number;
 }
 
-/** In the order in which they begin. Where nobody is left for a fault, none begins. */
+/** Returns the faults sorted by start time. A fault is skipped if too few nodes are available for it. */
 export function planOf(options: PlanOptions): readonly PlannedFault[] {
   const random = seeded(options.seed);
   const plan: PlannedFault[] = [];
@@ -54,7 +52,7 @@ export function planOf(options: PlanOptions): readonly PlannedFault[] {
   return plan;
 }
 
-/** One fault after another on the same node may be planned to touch; what has ended troubles nobody. */
+/** Returns the nodes that are affected at time `at`, including by a fault that ends exactly then. */
 function troubledAt(plan: readonly PlannedFault[], at: number): ReadonlySet<string> {
   const present = plan.filter(({ until }) => until >= at);
   return new Set(present.flatMap(({ nodes }) => nodes));
@@ -85,31 +83,30 @@ function shuffled(nodes: readonly string[], random: Random): readonly string[] {
     .map(({ node }) => node);
 }
 
-/** Ends the fault. What ends by itself has nothing to do. */
+/** Ends a fault. Does nothing if the fault ends by itself. */
 export type Heal = () => Promise<void> | void;
 /** Begins a fault on these nodes. */
 export type Begin = (...nodes: readonly string[]) => Promise<Heal>;
 
 export interface FaultReport extends PlannedFault {
-  /** Milliseconds from the beginning. */
+  /** Milliseconds since the start of the run. */
   readonly beganAt: number;
   readonly endedAt: number;
-  /** Why it did not begin, or did not end: the world is not always as planned. */
+  /** The error message, if starting or healing the fault failed. */
   readonly failure?: string;
 }
 
 export interface RunOptions {
   readonly faults: Readonly<Record<string, Begin>>;
-  /** Ends the run early; everything under way is healed. */
+  /** Ends the run early, and heals all active faults. */
   readonly signal?: AbortSignal;
-  /** As each ends. */
+  /** Called when a fault has ended. */
   readonly onReport?: (report: FaultReport) => void;
 }
 
 /**
- * Executes a plan. A fault waits until the faults before it on its nodes are really over: a node may take
- * longer to come back than planned. Resolves when every fault has ended. @returns what happened, in the
- * order of ends
+ * Runs a schedule. Each fault waits until earlier faults on its nodes are healed, which may take longer than planned.
+ * Returns the reports in the order in which the faults ended.
  */
 export async function unleash(
   plan: readonly PlannedFault[],
@@ -144,7 +141,7 @@ export async function unleash(
   return reports;
 }
 
-/** Whether the moment came; not, when the run was ended before. */
+/** Waits until time `at`. Returns false if the run is aborted first. */
 async function reached(
   at: number,
   elapsed: () => number,

@@ -1,26 +1,26 @@
 /**
- * The faults of a real cluster by name, for a nemesis: what is done to a node, between two, or to all.
+ * The process and network faults that `nemesis.ts` can inject into a real cluster.
  *
  * | name | reach | |
  * |---|---|---|
  * | kill | node | SIGKILL; started again at the end |
- * | freeze | node | SIGSTOP, SIGCONT at the end: a pause that nobody in the process notices |
- * | isolate | node | its ways to all others hold everything |
- * | split | pair | the two hear each other, and nobody else |
- * | deafen | pair | what the first says to the second is held |
- * | cut | pair | they are refused to each other |
- * | slow | node | what it says to others takes 200 ms, or has little room |
+ * | freeze | node | SIGSTOP, SIGCONT at the end |
+ * | isolate | node | all traffic to and from the node is held |
+ * | split | pair | the two nodes reach only each other |
+ * | deafen | pair | traffic from the first node to the second is held |
+ * | cut | pair | connections between the two nodes are refused |
+ * | slow | node | outgoing traffic is delayed by 200 ms, or throttled |
  *
- * What it means that a way is held or refused, `proxy.ts` and `namespace-ways.ts` say.
+ * `proxy.ts` and `namespace-ways.ts` define how traffic is held and refused.
  */
 import type { Begin, FaultKind } from './nemesis.ts';
 import { type Condition, HELD, OPEN } from './proxy.ts';
 import type { Ways } from './ways.ts';
 
-/** What can be done to the process of a node. */
+/** Controls the process of a node. */
 export interface Operated {
   kill(): Promise<unknown>;
-  /** Resolves when it serves; at once when it does. */
+  /** Starts the node unless it is running, and resolves when it serves requests. */
   start(): Promise<unknown>;
   freeze(): Promise<void>;
   thaw(): void;
@@ -60,7 +60,7 @@ export function nodeFaults(operated: Operator): Readonly<Record<string, Begin>> 
 }
 
 export function networkFaults(ways: Ways): Readonly<Record<string, Begin>> {
-  /** Between these and all others. */
+  /** Sets the conditions of the traffic between the given nodes and all others. */
   const around = async (
     some: readonly string[],
     says: Condition,

@@ -1,6 +1,6 @@
 /**
- * Real processes that are killed, frozen and started again: only our own children, each by the handle we
- * got when it was started, so that no signal ever reaches anybody else.
+ * A child process that tests kill, freeze and restart. Signals are sent through the child's handle, so they cannot
+ * reach another process.
  *
  * ```
  *            start                kill (SIGKILL), stop (SIGTERM), or it ends by itself
@@ -19,9 +19,9 @@ export interface Launch {
   readonly program: string;
   readonly words: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** What is put before the command, such as a namespace to enter; it must become the program (`exec`). */
+  /** A command prefix, for example to enter a namespace. It must `exec` the program. */
   readonly under?: readonly string[];
-  /** Both streams, appended to over restarts. */
+  /** The file to which stdout and stderr are appended, across restarts. */
   readonly outputFile: string;
 }
 
@@ -41,7 +41,7 @@ export class ChildUnderTest {
     this.#launch = launch;
   }
 
-  /** Resolves when the process exists; whether it serves is for others to ask. */
+  /** Resolves when the process has spawned, which may be before it is ready. */
   async start(): Promise<void> {
     if (this.isRunning) throw new Error(`process ${this.pid} runs already`);
     const { program, words, env, under = [], outputFile } = this.#launch;
@@ -77,18 +77,18 @@ export class ChildUnderTest {
     return this.#launch.outputFile;
   }
 
-  /** Resolves when the process is over. */
+  /** Resolves when the process has exited. */
   ended(): Promise<Exit> {
     return this.#ended;
   }
 
-  /** As a power switch would: nothing is flushed, nobody is told. Resolves when it is gone. */
+  /** Sends SIGKILL, and waits for the exit. */
   async kill(): Promise<Exit> {
     this.#child?.kill('SIGKILL');
     return within('the process is gone', this.#ended, STOP_MS_MAX);
   }
 
-  /** Asks it to stop. @returns how it ended; with SIGKILL when it had not in time */
+  /** Sends SIGTERM, and waits for the exit. Sends SIGKILL after `STOP_MS_MAX`. */
   async stop(): Promise<Exit> {
     this.#child?.kill('SIGTERM');
     this.thaw();
@@ -98,7 +98,7 @@ export class ChildUnderTest {
     return exit;
   }
 
-  /** Resolves when not one of its threads runs any more, a system call under way included. */
+  /** Sends SIGSTOP, and waits until every thread has stopped, including threads in a system call. */
   async freeze(): Promise<void> {
     this.#child?.kill('SIGSTOP');
     await untilFrozen(this.pid);
@@ -109,7 +109,7 @@ export class ChildUnderTest {
   }
 }
 
-/** Every thread of the process is stopped. */
+/** Waits until every thread of the process has stopped. */
 export async function untilFrozen(pid: number): Promise<void> {
   await until('every thread stands still', async () => {
     const threads = await readdir(`/proc/${pid}/task`);

@@ -1,18 +1,16 @@
 /**
- * A link between two peers that can be cut, slowed, or made deaf in one direction: a TCP proxy, one listener
- * per link, many connections, each of two flows.
+ * A TCP proxy between two peers. It can cut the link, or delay or hold the traffic in either direction.
  *
  * ```
  *            ┌──────────── link ────────────┐
  *  dialler ──┼──▶ there: open, slow, held ──┼──▶ target
  *            ┼◀── back:  open, slow, held ◀─┼──
- *            └── cut: reset, and no other ──┘
+ *            └── cut: reset all sockets ─ ──┘
  * ```
  *
- * `held` is what a network does that loses packets: nothing arrives, nobody is told, not even that the
- * other end is gone; and when it is over, TCP delivers what was sent meanwhile. `cut` is what a network does
- * that says no: connections are reset, and new ones end at once. What a proxy cannot do is to leave a
- * dialler without an answer: under `held` new connections open, and nothing comes through them.
+ * `held` imitates packet loss: neither data nor a close arrives until the hold ends, and then everything is delivered.
+ * New connections still open, because a proxy cannot make a connection attempt hang. `cut` resets open and new
+ * connections.
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
@@ -27,10 +25,10 @@ export const HELD: Condition = { kind: 'held' };
 
 export type Direction = 'there' | 'back';
 
-/** Bytes on their way through a slow flow; beyond, the sender is not read from. */
+/** The most bytes that a flow buffers before it stops reading from the sender. */
 const UNDER_WAY_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Bytes that are let through at some time, or the end of them. */
+/** A chunk of data, or the end of the stream, that waits for its delivery time. */
 interface Delayed {
   readonly due: number;
   readonly deliver: () => void;
@@ -61,7 +59,7 @@ class Flow {
     this.#condition = condition;
     from.on('data', (bytes) => this.#take(bytes.length, () => void to.write(bytes)));
     from.on('end', () => this.#take(0, () => void to.end()));
-    // A reset, too, takes its time and may be held up.
+    // A reset is delayed and held like data.
     from.on('error', () => this.#take(0, () => resetSocket(to)));
     from.on('close', () => this.#take(0, () => to.destroySoon()));
     to.on('drain', () => this.#pump());
@@ -85,7 +83,7 @@ class Flow {
     this.#pump();
   }
 
-  /** Delivers what is due, and reads on only if there is room. */
+  /** Delivers the chunks that are due, and pauses the sender while the flow is held or full. */
   #pump(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -123,12 +121,11 @@ export class Connection {
     };
   }
 
-  /** Of this connection alone. */
   set(direction: Direction, condition: Condition): void {
     this.#flows[direction].set(condition);
   }
 
-  /** Both ends are told. */
+  /** Resets both sockets, and discards buffered data. */
   reset(): void {
     for (const flow of Object.values(this.#flows)) flow.stop();
     for (const socket of this.#sockets) resetSocket(socket);
@@ -138,13 +135,13 @@ export class Connection {
     return this.#sockets.every(({ destroyed }) => destroyed);
   }
 
-  /** Resolves when nothing of it is left. */
+  /** Resolves when both sockets are closed. */
   async over(): Promise<void> {
     await Promise.all(this.#sockets.map(closed));
   }
 }
 
-/** Whether in peace or not. */
+/** Resolves when the socket is closed, even after an error. */
 async function closed(socket: Socket): Promise<void> {
   if (!socket.closed) await new Promise((resolve) => socket.once('close', resolve));
 }
@@ -166,7 +163,7 @@ export class Link {
     this.#server = createServer({ allowHalfOpen: true }, (dialler) => this.#accept(dialler));
   }
 
-  /** Listens on a port of its own, which stays the same while the target comes and goes. */
+  /** Listens on a free port, which stays the same across restarts of the target. */
   static async open(target: Target, host = '127.0.0.1'): Promise<Link> {
     const link = new Link(target);
     link.#server.listen(0, host);
@@ -178,12 +175,12 @@ export class Link {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Those that are not over, oldest first. */
+  /** The open connections, oldest first. */
   get connections(): readonly Connection[] {
     return [...this.#connections].filter(({ isOver }) => !isOver);
   }
 
-  /** Of all its connections, now and later. */
+  /** Sets the condition of all current and future connections. */
   set(direction: Direction, condition: Condition): void {
     this.#conditions[direction] = condition;
     for (const connection of this.#connections) connection.set(direction, condition);
@@ -198,7 +195,7 @@ export class Link {
     for (const connection of this.#connections) connection.reset();
   }
 
-  /** Neither cut nor slow nor held. */
+  /** Restores normal traffic in both directions. */
   heal(): void {
     this.#isCut = false;
     this.set('there', OPEN);

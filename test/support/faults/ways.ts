@@ -1,16 +1,13 @@
-/**
- * What leads from each node to each other, whatever it is made of: proxies (`mesh.ts`) or cables and a switch
- * (`namespace-ways.ts`). Faults of the network are done to it.
- */
+/** The interface for injecting link faults, implemented by `mesh.ts` (proxies) and `namespace-ways.ts` (namespaces). */
 import type { Condition } from './proxy.ts';
 
 export interface Ways {
   readonly ids: readonly string[];
-  /** What `from` says to `to`, whoever dialled. */
+  /** Sets the condition of the traffic from `from` to `to`, regardless of which node dialled. */
   set(from: string, to: string, condition: Condition): Promise<void> | void;
-  /** These two are refused to each other: who dials hears so at once. */
+  /** Makes connection attempts between two nodes fail at once. */
   cut(one: string, other: string): Promise<void> | void;
   healBetween(one: string, other: string): Promise<void> | void;
-  /** As it was in the beginning. */
+  /** Removes all network faults. */
   heal(): Promise<void> | void;
 }

@@ -1,10 +1,10 @@
-/** A set of small whole numbers, one bit each. */
+/** A bit set of small non-negative integers. */
 const WORD = 32;
 
 export class Bits {
   readonly #words: Uint32Array;
 
-  /** Empty; for numbers below `size`. */
+  /** Creates an empty set for numbers below `size`. */
   constructor(size: number) {
     this.#words = new Uint32Array(Math.ceil(size / WORD));
   }
@@ -34,8 +34,8 @@ export class Bits {
   }
 
   /**
-   * The set as text, when all below `first` are in it and none above `last`: of a long history only the
-   * few words differ in which something is still under way.
+   * Returns a short key for a set that contains all numbers below `first` and none above `last`. Only the words in
+   * between are encoded, so the key does not grow with the history.
    */
   textBetween(first: number, last: number): string {
     const from = Math.min(first, last + 1) >>> 5;

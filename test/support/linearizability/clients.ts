@@ -1,7 +1,6 @@
 /**
- * Many clients of a real cluster that write down what they asked and heard. Each does one thing at a time on
- * an object of its choice, at any node; when it did not hear, it may ask again under the same key, elsewhere,
- * and gives up at last: then nobody knows, and the operation stays open.
+ * Clients that record a history against a real cluster. Each runs one operation at a time, on a random object at a
+ * random node, and may retry with the same idempotency key. A write whose result stays unknown is left open.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -14,40 +13,40 @@ export interface ClientOptions {
   readonly seed: number;
   readonly clients: number;
   readonly objects: number;
-  /** From 2 on: others were here before, and these begin with objects of their own. */
+  /** The number of this run on the same cluster. Each round uses its own objects. Default: 1. */
   readonly round?: number;
   readonly leaseMs: number;
   readonly recorder: Recorder;
-  /** Where nodes serve, now; none: nobody is asked. */
+  /** Returns the URLs of the nodes that are serving. No request is sent while the list is empty. */
   readonly urls: () => readonly string[];
-  /** What a client rests after an operation, half of it to one and a half; 0 unless said. */
+  /** The mean pause after an operation, varied by ±50 %. Default: 0. */
   readonly paceMs?: number;
 }
 
-/** How often it asks again; drawn anew for each operation, so that some are given up at once. */
+/** Each operation gets a random number of retries up to this limit, so some are never retried. */
 const RETRIES_MAX = 4;
 const ANSWER_MS_MAX = 3_000;
-/** What the service is told: a little less, so that it can say that it does not know. */
+/** Shorter than the client's timeout, so that the server can report an unknown outcome. */
 const SERVER_TIMEOUT = '2s';
-/** After nothing happened: not at once again, and ever later, or those who ask would keep others from answering. */
+/** The base of the exponential backoff, which keeps retries from overloading the cluster. */
 const REST_MS = 25;
 const REST_MS_MAX = 800;
 
 export interface Tally {
   answered: number;
   open: number;
-  /** By what the service said. */
+  /** The number of operations without effect, by error code. */
   readonly nothing: Map<string, number>;
 }
 
-/** What is asked, under a key that stays the same while it is asked again. */
+/** An operation, with the idempotency key that all its attempts share. */
 type Keyed = Pick<Asked, 'key' | 'input' | 'once'>;
 
 export class Clients {
   readonly #options: ClientOptions;
   readonly #random: Random;
   readonly #slots: readonly string[];
-  /** How often each object was over, and another began in its place. */
+  /** The generation of each slot. It advances when the slot's object has ended. */
   readonly #lives = new Map<string, number>();
   readonly #tally: Tally = { answered: 0, open: 0, nothing: new Map() };
   #loops: Promise<unknown> = Promise.resolve();
@@ -66,7 +65,7 @@ export class Clients {
     const clients = new Clients(options);
     const names = Array.from({ length: options.clients }, (_, at) => `c${at + 1}`);
     clients.#loops = Promise.all(names.map((name) => clients.#live(name)));
-    // Whoever stops them hears of it.
+    // `stop` rethrows the error.
     clients.#loops.catch(() => undefined);
     return clients;
   }
@@ -75,7 +74,7 @@ export class Clients {
     return this.#tally;
   }
 
-  /** Resolves when every operation under way is over or given up. @throws what a client could not make sense of */
+  /** Waits for the running operations to end. Throws if a client received an unexpected response. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.#loops;
@@ -101,7 +100,7 @@ export class Clients {
     if (paceMs > 0) await pause(between(this.#random, paceMs / 2, paceMs * 1.5));
   }
 
-  /** @returns whether somebody answered */
+  /** Runs and records one operation. Returns whether it got a definite result. */
   async #operate(
     asked: { readonly client: string; readonly key: string; readonly input: unknown },
     wishes: Wisher,
@@ -127,7 +126,7 @@ export class Clients {
     return meaning.kind === 'answer';
   }
 
-  /** Asks until there is an answer, or gives up. */
+  /** Sends the request until it gets a definite result or runs out of attempts. */
   async #asked(question: Question, asked: Keyed): Promise<Meaning> {
     let isUnknown = false;
     let code = '';
@@ -140,7 +139,7 @@ export class Clients {
       if (this.#isStopping) break;
       await pause(restAfter(attempt));
     }
-    // A later attempt that led to nothing says nothing of an earlier one; and who only looked changed nothing.
+    // A write stays open if any attempt had an unknown outcome. A read never has an effect.
     const isOpen = isUnknown && question.method !== 'GET';
     return { kind: isOpen ? 'unknown' : 'nothing', code };
   }
@@ -191,14 +190,14 @@ function restAfter(setbacks: number): number {
   return Math.min(REST_MS_MAX, REST_MS * 2 ** setbacks);
 }
 
-/** Who was not there has done nothing; what broke on the way may have arrived. */
+/** Classifies a network error. Only a refused connection proves that the request had no effect. */
 function broken(error: unknown): Meaning {
   const { cause } = error as { readonly cause?: { readonly code?: string } };
   const code = cause?.code ?? (error as Error).name;
   return code === 'ECONNREFUSED' ? { kind: 'nothing', code } : { kind: 'unknown', code };
 }
 
-/** The entry an operation became, as its answer says; for `log-order.ts`. */
+/** Returns the log index in an operation's response, for `log-order.ts`. */
 export function entryOf({ answer }: { readonly answer: unknown }): number | undefined {
   return (answer as { readonly output?: { readonly entry?: number } }).output?.entry;
 }

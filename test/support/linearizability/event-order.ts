@@ -1,5 +1,6 @@
 /**
- * The calls and answers of some operations as one sequence: all that a checker may know about time.
+ * Sorts the calls and responses of operations into one sequence. On equal timestamps calls come first, so the
+ * operations count as concurrent, and clock resolution cannot cause a false violation.
  *
  * At the same moment calls come before answers, so that two operations of which one may have ended just as
  * the other began count as concurrent: the clock never accuses anybody.

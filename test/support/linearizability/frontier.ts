@@ -1,23 +1,23 @@
 /**
- * Where a history stops making sense: the first answer that no order explains, and what was still possible
- * just before it.
+ * Finds the first response that no linearization explains, and the states that were possible just before it.
  *
- * The moments are read once, in order, with everything that may be true of the object: its state, which of
- * the operations under way have taken effect already, and which open ones were made to. An answer leaves
- * those possibilities in which its operation has taken effect, at the latest now. Where none is left stands
- * the culprit. This is another algorithm than the search of `wgl.ts` (Lowe's just-in-time linearization
- * without the tree), slower and with a better memory: it says why, and each is a check on the other.
+ * It scans the events once, and tracks every possible pair of a state and the pending operations that have taken
+ * effect. A response keeps only the pairs in which its operation has taken effect. If none remains, that operation is
+ * the culprit.
+ *
+ * This is Lowe's just-in-time linearization without the tree. It is slower than the search in `wgl.ts`, but it explains
+ * a violation, and the two algorithms cross-check each other.
  */
 import type { Operation } from './history.ts';
 import { momentsOf } from './event-order.ts';
 import type { Model } from './model.ts';
 
-/** One thing that may be true. */
+/** A state that is consistent with the history so far. */
 export interface Possibility<State> {
   readonly state: State;
-  /** Operations under way or open that have taken effect. */
+  /** The pending or open operations that have taken effect. */
   readonly taken: ReadonlySet<Operation>;
-  /** The operation that led to this state; undefined: the object is as it was in the beginning. */
+  /** The operation that produced this state. Undefined for the initial state. */
   readonly since: Operation | undefined;
 }
 
@@ -25,14 +25,14 @@ export type Ending<State> =
   | { readonly kind: 'explained'; readonly possible: readonly Possibility<State>[] }
   | {
       readonly kind: 'culprit';
-      /** Its answer is the first that nothing explains. */
+      /** The first operation whose response cannot be linearized. */
       readonly culprit: Operation;
-      /** What may have been true when it came. */
+      /** The states that were possible just before that response. */
       readonly possible: readonly Possibility<State>[];
-      /** What was under way then, itself not among them. */
+      /** The other operations that were pending at that time. */
       readonly underWay: readonly Operation[];
     }
-  /** More possibilities than the budget. */
+  /** The step limit was reached. */
   | { readonly kind: 'budget' };
 
 const STEPS_MAX = 1_000_000;
@@ -76,13 +76,13 @@ class Frontier<State> {
     return { kind: 'culprit', culprit, possible: this.#possible, underWay };
   }
 
-  /** What may be true now that this operation is over: it took effect before, or does so after some others. */
+  /** Returns the possibilities in which the operation has taken effect, perhaps after other pending operations. */
   #withEffectOf(operation: Operation): readonly Possibility<State>[] {
     const ended = new Distinct(this.#model);
     const waiting = new Distinct(this.#model);
     for (const possibility of this.#possible)
       (possibility.taken.has(operation) ? ended : waiting).add(possibility);
-    // Possibilities are added while they are read: those that others lead to.
+    // `waiting` is a work list that grows during the loop.
     for (const possibility of waiting.inOrder())
       for (const next of this.#followers(possibility))
         (next.taken.has(operation) ? ended : waiting).add(next);
@@ -112,7 +112,7 @@ function without<State>(possibility: Possibility<State>, operation: Operation): 
   return { ...possibility, taken };
 }
 
-/** Possibilities none of which makes another superfluous, as `memo.ts` has it. */
+/** A set that ignores a possibility if an earlier one subsumes it, by the rule in `memo.ts`. */
 class Distinct<State> {
   readonly #model: Model<State>;
   readonly #groups = new Map<string, Possibility<State>[]>();
@@ -132,7 +132,7 @@ class Distinct<State> {
     this.#all.push(possibility);
   }
 
-  /** Sees what is added meanwhile, too. */
+  /** The iterator also yields the possibilities that are added during iteration. */
   inOrder(): Iterable<Possibility<State>> {
     return this.#all;
   }

@@ -1,12 +1,11 @@
 /**
- * What clients asked of a system and what they heard, as it happened: the evidence that is checked.
+ * Records and reads the history of client operations that the checker verifies.
  *
- * An operation begins with a call and ends with one of three things. *Answered*: it took effect, once, at
- * some moment between call and answer. *Without effect*: the system said that nothing happened, and nothing
- * may have. *Open*: nobody heard; it may take effect at any later time, or never.
+ * An operation has one of three results. *Answered*: it took effect once, between call and response. *Without effect*:
+ * the system reported that nothing happened. *Open*: the result is unknown, so it may take effect at any later time, or
+ * never.
  *
- * On disk a history is one JSON object per line, in the order in which things happened, so that it survives
- * the process that wrote it, and half a last line is no harm:
+ * A history file has one JSON object per line, in event order. It stays readable if its writer is killed mid-line:
  *
  * ```
  *  {"call":17,"at":81203341,"client":"c3","key":"lock/a","input":{"kind":"acquire",…}}
@@ -14,7 +13,7 @@
  *  {"nothing":18,"at":81204150}
  * ```
  *
- * `at` is in microseconds of a clock that never goes back and is the same for every process of one machine.
+ * `at` is in microseconds of the monotonic clock that all processes of a machine share.
  */
 import { once } from 'node:events';
 import { createReadStream, createWriteStream, type WriteStream } from 'node:fs';
@@ -27,12 +26,12 @@ export type Answer<Output = unknown> =
 export interface Operation<Input = unknown, Output = unknown> {
   readonly id: number;
   readonly client: string;
-  /** What the operation is about: histories of different keys are checked apart. */
+  /** The object of the operation. Each key is checked separately. */
   readonly key: string;
   readonly input: Input;
   readonly calledAt: number;
   readonly answer: Answer<Output>;
-  /** The idempotency key it was asked under, however often; undefined: it had none. */
+  /** The idempotency key of all attempts, if there is one. */
   readonly once?: string | undefined;
 }
 
@@ -48,7 +47,7 @@ export function microseconds(): number {
   return Number(process.hrtime.bigint() / 1000n);
 }
 
-/** Writes down a history while it happens. One for all clients of a process. */
+/** Appends events to a history file. All clients of a process share one recorder. */
 export class Recorder {
   readonly #file: WriteStream;
   readonly #now: () => number;
@@ -60,7 +59,7 @@ export class Recorder {
     this.#now = now;
   }
 
-  /** @throws when there is such a file: evidence is never written over */
+  /** Creates the file. Throws if it exists, so that no history is overwritten. */
   static async open(path: string, now: () => number = microseconds): Promise<Recorder> {
     const file = createWriteStream(path, { flags: 'wx' });
     await once(file, 'open');
@@ -75,20 +74,20 @@ export class Recorder {
     return this.#answers;
   }
 
-  /** To be called before anything is sent. @returns the operation's number, for its end */
+  /** Records a call, and returns the operation's id. Must run before the request is sent. */
   call(asked: Asked): number {
     this.#calls += 1;
     this.#write({ call: this.#calls, at: this.#now(), ...asked });
     return this.#calls;
   }
 
-  /** To be called once the whole answer is there. */
+  /** Records a response. Must run after the complete response has arrived. */
   answered(call: number, output: unknown): void {
     this.#answers += 1;
     this.#write({ answer: call, at: this.#now(), output });
   }
 
-  /** The system said that nothing happened. */
+  /** Records that the operation had no effect. */
   withoutEffect(call: number): void {
     this.#write({ nothing: call, at: this.#now() });
   }
@@ -152,7 +151,7 @@ class Collector {
   }
 }
 
-/** The operations of each key, keys in the order of their first call. */
+/** Groups operations by key, in the order of each key's first call. */
 export function byKey(operations: Iterable<Operation>): ReadonlyMap<string, readonly Operation[]> {
   const groups = new Map<string, Operation[]>();
   for (const operation of operations) {
@@ -163,7 +162,7 @@ export function byKey(operations: Iterable<Operation>): ReadonlyMap<string, read
   return groups;
 }
 
-/** When the operation was over; an open one never is. */
+/** Returns the time of the response, or Infinity for an open operation. */
 export function answeredAt({ answer }: Operation): number {
   return answer.kind === 'open' ? Number.POSITIVE_INFINITY : answer.at;
 }

@@ -1,16 +1,16 @@
 /**
- * One log, one order: an operation that began after another was over has the higher index in the log,
- * whatever keys the two are about. This is checked over the whole history at once, and costs no search.
+ * Checks real-time order across all keys: an operation that starts after another has completed must have a higher log
+ * index. This check needs no search.
  */
 import { answeredAt, type Operation } from './history.ts';
 
 export interface Inversion {
-  /** Was over first, and stands later in the log. */
+  /** The operation that completed first, but does not have the lower index. */
   readonly earlier: Operation;
   readonly later: Operation;
 }
 
-/** `indexOf`: of the entry an operation became; undefined when it became none, or nobody knows. */
+/** Returns the first inversion. `indexOf` returns an operation's log index, or undefined to skip the operation. */
 export function findInversion(
   operations: Iterable<Operation>,
   indexOf: (operation: Operation) => number | undefined,

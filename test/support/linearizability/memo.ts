@@ -1,17 +1,16 @@
 /**
- * Situations a search has been in, so that it never searches from the same one twice.
+ * Stores the situations that a search has visited, so that none is explored twice.
  *
- * A situation is a state, the answered operations that have taken effect, and the open ones that were made
- * to. Of two that differ only in the open ones, one that used fewer can do everything the other can: so a
- * situation is old when one that used a part of its open operations was there before. That keeps many
- * unknown outcomes from doubling the search with each of them.
+ * A situation is a state plus the answered and open operations that have taken effect. It is subsumed by a situation
+ * that differs only in using a subset of its open operations. Skipping subsumed situations keeps each open operation
+ * from doubling the search.
  */
 import { Bits } from './bits.ts';
 
 export class Memo {
   readonly #seen = new Map<string, Bits[]>();
 
-  /** Whether the situation is new; from now on it is not. */
+  /** Records the situation. Returns false if a visited situation equals or subsumes it. */
   isNew(situation: string, used: Bits): boolean {
     const known = this.#seen.get(situation);
     if (known === undefined) {

@@ -1,26 +1,22 @@
 /**
- * What an object is when only one client uses it at a time: its sequential specification.
- *
- * A model answers one question: in this state, could the operation have taken effect with this answer, and
- * what would the object be then? Several answers are possible where the client heard nothing, or where time
- * alone may have changed the object; none, where it could not have happened. Models know nothing of the
- * system's code: they say what its pages promise.
+ * The sequential specification of an object, based on the documentation and independent of the implementation. A step
+ * can have several results, if its response is unknown or a lease may have expired.
  */
 import type { Operation } from './history.ts';
 
-/** Written with methods, so that a model of something is a model of anything, in a table of models. */
+/** Uses method syntax, whose parameters are bivariant, so that every model is assignable to `Model<unknown>`. */
 export interface Model<State, Input = unknown, Output = unknown> {
   readonly initial: State;
-  /** The states the object may be in after it; none: it cannot have taken effect here. */
+  /** Returns the possible states after the operation, or none if it cannot take effect in `state`. */
   step(state: State, operation: Operation<Input, Output>): readonly State[];
-  /** Whether it can never take effect with this answer again, whatever happens from here on. May be missed. */
+  /** Reports whether the response is impossible in this state and all later ones. False negatives are allowed. */
   isLost(state: State, operation: Operation<Input, Output>): boolean;
-  /** Whether, by its answer, it changed nothing, whatever the state was. */
+  /** Reports whether the response proves that the operation changed nothing. */
   onlyLooked(operation: Operation<Input, Output>): boolean;
-  /** Two states with the same text are the same state; people read it too. */
+  /** Formats a state. The text is also its identity, so different states need different texts. */
   describe(state: State): string;
-  /** The operation in a few words. */
+  /** Formats an input for a report. */
   tell(input: Input): string;
-  /** Its answer in a few words. */
+  /** Formats an output for a report. */
   hear(output: Output): string;
 }

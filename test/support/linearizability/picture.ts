@@ -1,6 +1,6 @@
 /**
- * A violation as people read it: one line per operation over a common time, the culprit marked, and what
- * the object may have been just before.
+ * Renders a violation as a timeline with one line per operation. It marks the culprit, and lists the states that were
+ * possible before its response.
  *
  * ```
  *  lock/a: no order of these operations explains the one marked with !
@@ -37,7 +37,7 @@ export function pictureOf({ key, model, culprit, possible, window }: Violation):
   ].join('\n');
 }
 
-/** The verdict in words: what a failing test says. */
+/** Formats a verdict for an assertion message. */
 export function tellVerdict(verdict: Verdict): string {
   if (verdict.kind === 'violation') return pictureOf(verdict.violation);
   if (verdict.kind === 'undecided')
@@ -47,7 +47,7 @@ export function tellVerdict(verdict: Verdict): string {
 
 interface Scale {
   readonly from: number;
-  /** Microseconds. */
+  /** Microseconds per column. */
   readonly per: number;
 }
 

@@ -1,13 +1,13 @@
 /**
- * Operations as requests to the service, and its replies as answers.
+ * Translates model operations into HTTP requests, and HTTP responses into model outputs.
  *
  * ```
  *  lock/…   PUT GET DELETE /v1/locks/…       queue/…  PUT GET /v1/queues/…, If-Match
  *  work/…   POST GET /v1/work…               the value of a queue is its hard limit
  * ```
  *
- * A reply is an *answer*; or it says that *nothing* happened, which is believed, so that a service that says
- * so lightly is found out; or it leaves the caller not knowing (*unknown*).
+ * A response is a definite result (`answer`), a refusal without effect (`nothing`), or inconclusive (`unknown`). The
+ * checker trusts `nothing`, so a refused request that does take effect shows up as a violation.
  */
 import type { GuardedInput, GuardedOutput } from './models/guarded.ts';
 import type { Named } from './models/grant.ts';
@@ -26,7 +26,7 @@ export interface Reply {
   readonly members: Members;
 }
 
-/** Of a JSON answer: what is looked at. */
+/** The fields of a response body that the checker reads. */
 export interface Members {
   readonly code?: string;
   readonly index?: number;
@@ -42,18 +42,18 @@ export interface Members {
 }
 
 export type Meaning =
-  /** `entry`: the index of the entry it became, where the reply says so. */
+  /** `entry` is the operation's log index, if the response has one. */
   | { readonly kind: 'answer'; readonly output: object; readonly entry?: number }
   | { readonly kind: 'nothing'; readonly code: string }
   | { readonly kind: 'unknown'; readonly code: string };
 
 interface Door {
   question(id: string, input: unknown): Question;
-  /** Undefined: not a reply this question has. */
+  /** Returns undefined if the response is not valid for this input. */
   output(input: unknown, reply: Reply): object | undefined;
 }
 
-/** Nothing was proposed, says the service. */
+/** The error codes that guarantee that nothing was proposed. */
 const NOTHING: ReadonlySet<string> = new Set([
   'backpressure',
   'rate-limited',
@@ -64,7 +64,7 @@ const NOTHING: ReadonlySet<string> = new Set([
   'shutting-down',
 ]);
 
-/** The lowest hard limit a queue may have with its other limits as they are. */
+/** Added to each value, so that the hard limit is valid with the queue's other limits. */
 const VALUE_BASE = 100_000;
 const TIMEOUT_SECONDS = 30 * 24 * 60 * 60;
 
@@ -131,7 +131,7 @@ const WORK_DOOR: Door = {
   },
 };
 
-/** A claim past its deadline is void, whatever the status still says. */
+/** Converts an item into a model output. An expired claim counts as waiting, regardless of the status. */
 function standing(members: Members): WorkOutput | undefined {
   const { status, claimed_by, token, deadline_at } = members;
   if (status === 'pending') return { kind: 'waiting' };
@@ -180,7 +180,7 @@ const DOORS: Readonly<Record<string, Door>> = {
   queue: QUEUE_DOOR,
 };
 
-/** What can be asked of the service; a register it has none. */
+/** The kinds of objects that the service offers. It has no register. */
 export const SERVED: readonly string[] = Object.keys(DOORS);
 
 function doorOf(key: string): Door {
@@ -193,7 +193,7 @@ export function questionOf(key: string, input: unknown): Question {
   return doorOf(key).question(key.replace('/', ':'), input);
 }
 
-/** @throws when the reply is none that was promised */
+/** Classifies a response. Throws if the API does not allow that response. */
 export function meaningOf(key: string, input: unknown, reply: Reply): Meaning {
   const { status, members } = reply;
   const { code = `status-${status}` } = members;

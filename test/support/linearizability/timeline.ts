@@ -1,16 +1,14 @@
 /**
- * The calls and answers still to be explained, as a list from which an operation is lifted when it is taken
- * to have happened, and put back in its old place when that led nowhere (Lowe, "Testing for
- * linearizability", 2017, §3). Lifting and putting back are constant in time, and last lifted is first put
- * back.
+ * A linked list of the calls and responses that are not linearized yet. The search lifts an operation out to try it,
+ * and puts it back to backtrack (Lowe, "Testing for linearizability", 2017, §3). Both take constant time, and must
+ * happen in stack order.
  *
  * ```
  *  head ─ call a ─ call b ─ answer b ─ call c ─ answer a ─ answer c
  *         └───── may be first ─────┘   not c: b was over before it began
  * ```
  *
- * Open operations stand in a list of their own: they have no answer, so they are never in the way, and they
- * are told last.
+ * Open operations have their own list. They never block another operation, and are tried last.
  */
 import { momentsOf } from './event-order.ts';
 import type { Operation } from './history.ts';
@@ -20,27 +18,27 @@ interface Link {
   after: Link | undefined;
 }
 
-/** An operation in the list, with its number among those of its kind in the order of calls. */
+/** The call of an operation. Answered and open operations are numbered separately, in call order. */
 export interface Candidate extends Link {
   readonly kind: 'candidate';
   readonly operation: Operation;
   readonly number: number;
-  /** Where in the sequence of moments it was called. */
+  /** The position of the call in the event sequence. */
   readonly place: number;
-  /** Undefined: open. */
+  /** Undefined for an open operation. */
   readonly end: End | undefined;
 }
 
 interface End extends Link {
   readonly kind: 'end';
   readonly operation: Operation;
-  /** Known when its moment comes. */
+  /** The position of the response in the event sequence. Set when the response is appended. */
   place: number;
 }
 
 type Node = Candidate | End;
 
-/** Only candidates and ends are ever appended to the head of a list. */
+/** The cast is safe, because every link except the head is a `Node`. */
 function nextOf(link: Link): Node | undefined {
   return link.after as Node | undefined;
 }
@@ -50,7 +48,7 @@ class List {
   #last: Link = this.head;
   #candidates = 0;
 
-  /** How many operations were ever in it. */
+  /** The number of operations appended, including lifted ones. */
   get candidates(): number {
     return this.#candidates;
   }
@@ -89,7 +87,7 @@ export class Timeline {
     return this.#open.candidates;
   }
 
-  /** Answered operations that are still in the list. */
+  /** The number of answered operations that are still in the list. */
   get left(): number {
     return this.#left;
   }
@@ -100,7 +98,7 @@ export class Timeline {
     return first?.kind === 'candidate' ? first.number : this.answeredCount;
   }
 
-  /** Everything that nothing still in the list was over before: answered operations, then open ones. */
+  /** Yields the operations that were called before the first remaining response, answered operations first. */
   *candidates(): Generator<Candidate> {
     let node = this.#answered.first;
     for (; node?.kind === 'candidate'; node = nextOf(node)) yield node;
@@ -151,7 +149,7 @@ function unlink({ before, after }: Link): void {
   if (after !== undefined) after.before = before;
 }
 
-/** A link that was taken out still knows where it was. */
+/** Undoes `unlink`. A removed link keeps the pointers to its neighbours. */
 function relink(link: Link): void {
   if (link.before !== undefined) link.before.after = link;
   if (link.after !== undefined) link.after.before = link;

@@ -1,6 +1,6 @@
 /**
- * The verdict on a whole history: each key by itself, since objects that are linearizable one by one are so
- * together (Herlihy and Wing, 1990, §3). Only one verdict is good; not knowing is none.
+ * Checks a history key by key, which is enough because linearizability is compositional (Herlihy and Wing, 1990, §3).
+ * Callers must treat `undecided` as a failure.
  */
 import { endingOf } from './frontier.ts';
 import { answeredAt, byKey, type Operation } from './history.ts';
@@ -10,28 +10,28 @@ import { findOrder, STEPS_MAX } from './wgl.ts';
 export type Verdict =
   | { readonly kind: 'linearizable'; readonly keys: number; readonly steps: number }
   | { readonly kind: 'violation'; readonly violation: Violation }
-  /** The budget of a key was used up. */
+  /** The search for one key reached the step limit. */
   | { readonly kind: 'undecided'; readonly key: string; readonly steps: number };
 
-/** The smallest part of a history in which one sees that it cannot be. */
+/** The part of a history that shows a violation. */
 export interface Violation {
   readonly key: string;
   readonly model: Model<unknown>;
-  /** The operation whose answer is the first that nothing explains. */
+  /** The first operation whose response cannot be linearized. */
   readonly culprit: Operation;
-  /** What the object may have been, and since which operation, just before. Empty: too many to tell. */
+  /** The possible states before the culprit's response, each with its cause. Empty if there are too many. */
   readonly possible: readonly { readonly state: unknown; readonly since: Operation | undefined }[];
-  /** The culprit, what was under way with it, and what led to the possible states; by call. */
+  /** The culprit, its concurrent operations and the causes of the possible states, in call order. */
   readonly window: readonly Operation[];
 }
 
-/** Open operations of a window that are told of: beyond, only those that began last. */
+/** The most open operations that a report shows. The newest are kept. */
 const OPEN_TOLD_MAX = 12;
 
 export interface CheckOptions {
-  /** Questions to the model per key. */
+  /** The limit on model steps for each key. */
   readonly steps?: number;
-  /** What an operation was about, for people who watch. */
+  /** Called before each key is checked, to report progress. */
   readonly onKey?: (key: string) => void;
 }
 
@@ -80,10 +80,7 @@ function distinct(possible: Violation['possible'], model: Model<unknown>): Viola
   return [...new Map(possible.map((one) => [model.describe(one.state), one] as const)).values()];
 }
 
-/**
- * By halves: what a history says until some moment is either explained or not, and once it is not, it never
- * is again. What was under way at that moment counts as open.
- */
+/** Finds the culprit by binary search: once a prefix of the history is not linearizable, no longer prefix is. */
 function firstUnexplained(history: readonly Operation[], model: Model<unknown>): Operation {
   const ends = history
     .filter(({ answer }) => answer.kind === 'answered')
@@ -98,7 +95,7 @@ function firstUnexplained(history: readonly Operation[], model: Model<unknown>):
   return ends[unexplained - 1] as Operation;
 }
 
-/** What was known of a history at a moment. */
+/** Returns the history up to a time. Operations that were pending then become open. */
 export function untilMoment(history: readonly Operation[], until: number): readonly Operation[] {
   return history
     .filter(({ calledAt }) => calledAt <= until)

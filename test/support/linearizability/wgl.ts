@@ -1,29 +1,16 @@
 /**
- * Is there an order of these operations that explains every answer? The search of Wing and Gong ("Testing
- * and verifying concurrent objects", 1993) with Lowe's improvements (2017): a linked list from which
- * operations are lifted, and a memory of situations.
+ * Searches for a linearization with the algorithm of Wing and Gong ("Testing and verifying concurrent objects", 1993),
+ * and Lowe's linked list and memoization (2017). The search is depth-first: it lifts an operation that may come next,
+ * steps the model, and backtracks when no unvisited option remains.
  *
- * ```
- *              ┌──────────────────────────────────────────────────────────────────────┐
- *              ▼                                                                      │ lifted
- *  what may be first now, and what the object would be then ─ the next one, if new ───┘
- *              ▲                                            └ none is left
- *              │ put back                                         │
- *              └──────────── the last one that was lifted ◀───────┘ there is none: no such order
- * ```
+ * These heuristics affect only the running time:
  *
- * What is tried first decides how long it takes, and nothing else:
- *
- * - An operation that only looked happens at once where it saw what is there, without an alternative:
- *   whatever can follow without it can follow after it.
- * - Where it saw what time alone may have made of the object, that it is free by now, it goes before all others: what
- *   changes the object now may take away for ever what it saw.
- * - Else the operation that was over first goes first: it is the next that has to be out of the way.
- * - An open operation happens only where it changes the object, and after everything else was tried: it has
- *   all the time in the world.
- * - Where open operations follow each other, one that leads where it would have led without those before it is left
- *   out: it is tried without them.
- * - Where an answer can never come true any more, as the model says, nothing is tried at all.
+ * - A read-only operation that matches the state is taken at once, with no alternative, because it rules nothing out.
+ * - A read-only operation that observed an expiry is tried first, because a write could make its result impossible.
+ * - Other answered operations are tried in the order of their responses.
+ * - An open operation is tried last, and only if it changes the state.
+ * - In a run of open operations, one is skipped if it reaches the same state without those before it.
+ * - A branch is abandoned as soon as the model reports that a response has become impossible.
  */
 import { Bits } from './bits.ts';
 import type { Operation } from './history.ts';
@@ -32,19 +19,19 @@ import type { Model } from './model.ts';
 import { type Candidate, Timeline } from './timeline.ts';
 
 export type Found =
-  /** Such an order. */
+  /** A linearization exists. */
   | { readonly kind: 'order'; readonly steps: number; readonly order: readonly Operation[] }
-  /** There is none. */
+  /** No linearization exists. */
   | { readonly kind: 'none'; readonly steps: number }
-  /** The budget is used up: nobody knows, and that is not good enough. */
+  /** The step limit was reached without a result. */
   | { readonly kind: 'budget'; readonly steps: number };
 
-/** Questions to the model; a history of a thousand operations that is in order needs a few thousand. */
+/** The default limit on model steps. A valid history of a thousand operations needs a few thousand. */
 export const STEPS_MAX = 5_000_000;
-/** Behind every place in a history. */
+/** Sorts open operations after all answered ones. */
 const OPEN_RANK = Number.MAX_SAFE_INTEGER;
 
-/** Searches among the operations of one object. */
+/** Searches for a linearization of the operations on one object. */
 export function findOrder<State>(
   operations: readonly Operation[],
   model: Model<State>,
@@ -53,24 +40,24 @@ export function findOrder<State>(
   return new Search(operations, model, steps).run();
 }
 
-/** What may happen next, and what the object is then. */
+/** An operation that may come next, and the state that it produces. */
 interface Option<State> {
   readonly candidate: Candidate;
   readonly state: State;
-  /** Of the state. */
+  /** The id of `state`, from `#nameOf`. */
   readonly name: number;
 }
 
-/** A situation: what may happen in it, how much of that was tried, and how to get back to where it began. */
+/** A frame of the search stack. */
 interface Situation<State> {
   readonly options: readonly Option<State>[];
   tried: number;
-  /** The operation that led here; undefined: the beginning. */
+  /** The operation that led here. Undefined at the root. */
   readonly candidate: Candidate | undefined;
   readonly state: State;
   /** No answered operation with a higher number is lifted. */
   readonly highest: number;
-  /** What open operations may lead to, here or before one of the open operations that led here. */
+  /** The `offerOf` keys of the open options here, and earlier in the current run of open operations. */
   readonly offers: ReadonlySet<string>;
 }
 
@@ -106,7 +93,7 @@ class Search<State> {
       : { kind: 'order', steps: this.#steps, order: this.#order() };
   }
 
-  /** Into the first situation from here that is new. */
+  /** Takes the next option that leads to an unvisited situation. Returns undefined if none is left. */
   #forward(here: Situation<State>): Situation<State> | undefined {
     for (; here.tried < here.options.length; here.tried += 1) {
       const { candidate, state, name } = here.options[here.tried] as Option<State>;
@@ -123,7 +110,7 @@ class Search<State> {
     return undefined;
   }
 
-  /** Into the situation before this one, if there is one. */
+  /** Backtracks one step. Returns undefined at the root. */
   #back(): Situation<State> | undefined {
     const left = this.#path.pop();
     if (left?.candidate !== undefined) this.#putBack(left.candidate);
@@ -158,7 +145,7 @@ class Search<State> {
     return options.sort((one, other) => this.#rankOf(one) - this.#rankOf(other));
   }
 
-  /** What is tried first has the lowest. */
+  /** Options with a lower rank are tried first. */
   #rankOf({ candidate: { operation, end } }: Option<State>): number {
     if (end === undefined) return OPEN_RANK;
     return this.#model.onlyLooked(operation) ? end.place - OPEN_RANK : end.place;
@@ -178,7 +165,7 @@ class Search<State> {
     return end === undefined ? this.#open : this.#answered;
   }
 
-  /** States by number: the texts are long, and there are few different ones. */
+  /** Interns a state as a number, which keeps memo keys short. */
   #nameOf(state: State): number {
     const text = this.#model.describe(state);
     const known = this.#names.get(text);
@@ -196,7 +183,7 @@ function isOpen<State>({ candidate }: Option<State>): boolean {
   return candidate.end === undefined;
 }
 
-/** Of an open operation: what it may lead to. No answered one has the same. */
+/** Returns a key for an open operation and its resulting state, or '' for an answered operation. */
 function offerOf<State>({ candidate, name }: Option<State>): string {
   return candidate.end === undefined ? `${candidate.number}>${name}` : '';
 }

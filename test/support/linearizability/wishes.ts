@@ -1,6 +1,6 @@
 /**
- * What a client that knows what it was told wants next of an object: now and then something that must be
- * refused. The same wishes drive simulated objects and real clusters.
+ * Generates a client's next operation from the responses it has received, including some operations that must be
+ * refused. Simulated and real clusters use the same generators.
  */
 import { between, type Random, weighted } from '../random.ts';
 import type { GuardedInput, GuardedOutput } from './models/guarded.ts';
@@ -8,13 +8,13 @@ import type { LockInput, LockOutput } from './models/lock.ts';
 import type { RegisterInput } from './models/register.ts';
 import type { WorkInput, WorkOutput } from './models/work.ts';
 
-/** No lease ends in a run that is shorter. */
+/** A lease that outlasts any test run. */
 export const LONG_LEASE_MS = 86_400_000;
 
-/** A client's view of one object. */
+/** Generates one client's operations on one object. */
 export interface Wisher {
   next(): unknown;
-  /** What came of it; undefined: nobody knows. */
+  /** Records the result of an operation. `output` is undefined if the result is unknown. */
   heard(input: unknown, output: unknown): void;
 }
 
@@ -22,7 +22,7 @@ export interface WisherOptions {
   readonly client: string;
   readonly random: Random;
   readonly leaseMs: number;
-  /** A number nobody drew before. */
+  /** Returns a number that is unique within the run. */
   readonly fresh: () => number;
 }
 
@@ -92,7 +92,7 @@ class LockWisher implements Wisher {
 
   heard(input: LockInput, output: LockOutput | undefined): void {
     if (output?.kind === 'granted') this.#token = output.token;
-    // Also when nobody knows: then it says so once more with a token that may be stale.
+    // After a lost response the client keeps its token, and so may send a stale one.
     else if (input.kind === 'release' && output !== undefined) this.#token = 0;
   }
 }
@@ -122,7 +122,7 @@ class WorkWisher implements Wisher {
 
   heard(input: WorkInput, output: WorkOutput | undefined): void {
     if (output?.kind === 'granted') this.#token = output.token;
-    // Its own claim, of which it had not heard.
+    // The client's own earlier claim succeeded, but the response was lost.
     else if (output?.kind === 'taken' && output.holder === this.#options.client)
       this.#token = output.token;
     else if ('token' in input && input.kind !== 'start' && output !== undefined) this.#token = 0;

@@ -1,4 +1,4 @@
-/** What tests of the log need: a clock, frames, a directory that goes away, an open log. */
+/** Fixtures for log tests: clocks, frames, temporary directories and open logs. */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, mkdtemp, rm } from 'node:fs/promises';
@@ -15,7 +15,6 @@ import type { Clock } from '../../../src/base/time.ts';
 export const MAIN: GroupId = { id: 'main', incarnation: 0 };
 export const JOB: GroupId = { id: 'job/42', incarnation: 17 };
 
-/** The clock of the machine. */
 const SYSTEM: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
@@ -25,10 +24,10 @@ const SYSTEM: Clock = {
   },
 };
 
-/** A clock, the machine's unless said, and how many of its timers are waiting. */
+/** Wraps a clock, by default the system clock, and counts its pending timers. */
 export class CountingClock implements Clock {
   waiting = 0;
-  /** The most that ever waited at once. */
+  /** The peak number of pending timers. */
   most = 0;
   readonly #below: Clock;
 
@@ -63,7 +62,7 @@ export class CountingClock implements Clock {
   }
 }
 
-/** A sealed frame; `data` makes it as long and as different as a test wants. */
+/** Returns a stamped frame with `data` as its payload. */
 export function frame(index: number, { term = 1, at = index, data = 'x' } = {}): Buffer {
   const unsealed = encodeCommand({ type: 'test', data: { data } });
   stampFrame(unsealed, { term, index, at });
@@ -89,13 +88,13 @@ export function optionsFor(directory: string, changes: Partial<LogOptions> = {})
   };
 }
 
-/** The store of a node, with its snapshots, as a kill would leave it now. What else lies there may be on its way. */
+/** Copies a running node's log and snapshots, as a kill would leave them. Skips other files, which may be changing. */
 export async function killedCopy(live: string, copy: string): Promise<void> {
   for (const part of ['log', 'snapshots'].filter((name) => existsSync(join(live, name))))
     await cp(join(live, part), join(copy, part), { recursive: true });
 }
 
-/** An open log that is closed when the test is over. */
+/** Opens a log, and closes it when the test finishes. */
 export async function openedLog(
   directory: string,
   changes: Partial<LogOptions> = {},
@@ -118,7 +117,7 @@ export async function appendRange(
   await Promise.all(appended);
 }
 
-/** Everything `read` gives, frame by frame. */
+/** Reads the log from index `from`, and returns the individual frames. */
 export async function framesOf(
   log: Log,
   group: GroupId,

@@ -1,7 +1,7 @@
-/** A store in memory that keeps the promises of the port, and can be told to be slow or to fail. */
+/** An in-memory `Store`, with hooks that delay or fail writes. */
 import type { Pair, Range, Store, StoreBatch, StoreFactory } from '../../../src/log/store/store.ts';
 
-/** What outlives a crash: pass the same contents to a second store to "restart" on it. */
+/** The stored data. Pass it to a second store to simulate a restart. */
 export type Contents = Map<string, Buffer>;
 
 type Change = (contents: Contents) => void;
@@ -9,7 +9,7 @@ type Change = (contents: Contents) => void;
 export interface Behaviour {
   /** Awaited before a write is applied; a rejection is a failed write. */
   readonly beforeWrite?: (options: { readonly sync: boolean }) => Promise<void>;
-  /** The same before a range is cleared. */
+  /** Awaited before a range is cleared. */
   readonly beforeClear?: () => Promise<void>;
 }
 
@@ -52,7 +52,7 @@ export class MemoryStore implements Store {
 
   async *scan(range: Range): AsyncGenerator<readonly Pair[]> {
     const pairs = this.#within(range);
-    // A short page, so that whoever reads only the first one is found out.
+    // Small pages expose callers that read only the first page.
     for (let from = 0; from < pairs.length; from += 7) yield pairs.slice(from, from + 7);
   }
 

@@ -1,9 +1,9 @@
-/** Histories as they are generated: commands of every type, retries, conditions, time, changes of leader. */
+/** Generators of random histories: commands of every type, retries, preconditions, pauses and leader changes. */
 import * as fc from 'fast-check';
 import type { Command } from '../../../src/log/format/command.ts';
 import { anyIntent, type Intent } from './command-table.ts';
 
-/** One step of a history: time goes by, something may happen by itself, then a command is proposed. */
+/** One step of a history: a pause, an optional event (`before`), and then a command. */
 export interface Step {
   readonly pause: number;
   readonly intent: Intent;
@@ -51,7 +51,7 @@ function failsOnN1Only(work_id: string): readonly Intent[] {
   ];
 }
 
-/** An opening that benches n1. Random steps hardly ever gather that much evidence. */
+/** Initial steps that bench n1. Random steps rarely produce enough failures for that. */
 export const BENCHING: readonly Step[] = [
   ...[2, 3].map((version) => ({ type: 'raise_rules_version', data: { version } })),
   ...['n1', 'n2'].map((node_id) => ({ type: 'register_node', data: { node_id, worker: {} } })),
@@ -62,7 +62,7 @@ export const BENCHING: readonly Step[] = [
 const STRANDED = { job_id: 'stranded', node_id: 'lost' };
 const LED = { job_id: 'led', dc_id: 'east' };
 
-/** Steps that leave something to each duty of gates, leases and assignments. They need rules version 3. */
+/** Steps that exercise the duties of gates, leases and assignments. They need rules version 3. */
 export const ABANDONING: readonly Step[] = [
   ...['spare', 'lost'].map((node_id) => ({ type: 'register_node', data: { node_id } })),
   {

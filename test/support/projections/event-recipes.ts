@@ -1,4 +1,4 @@
-/** The part of `command-table.ts` that has training and webhooks. */
+/** The recipes of `command-table.ts` for training and webhooks. */
 import * as fc from 'fast-check';
 import { WEBHOOKS } from '../../../src/projections/webhooks/outbox.ts';
 import type { Recipe } from './command-table.ts';

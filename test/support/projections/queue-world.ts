@@ -1,4 +1,4 @@
-/** A world with words for work: what the tests of this folder say most. */
+/** A `World` with helpers for the work queue. */
 import type { Claim } from '../../../src/projections/work-queue/claim-work.ts';
 import { WORK, type WorkRow } from '../../../src/projections/work-queue/items/work-table.ts';
 import { World } from './world.ts';
@@ -10,7 +10,7 @@ export class QueueWorld extends World {
     return this;
   }
 
-  /** @returns the claims by id, in the order in which they were given */
+  /** Claims work, and returns the claims in the order in which they were granted. */
   claim(node_id: string, filter: object = {}, lease_seconds = 60): readonly Claim[] {
     return this.do('claim_work', { node_id, filter, lease_seconds }).results as Claim[];
   }
@@ -19,7 +19,7 @@ export class QueueWorld extends World {
     return this.claim(node_id, { max: 100, ...filter }).map(({ work_id }) => work_id);
   }
 
-  /** Claims the one item that is named. @returns its token */
+  /** Claims an item by its id, and returns the token. */
   take(work_id: string, node_id = 'n1', lease_seconds = 60): number {
     const { results } = this.do('claim_work', { node_id, work_id, lease_seconds });
     return (results[0] as Claim).token;

@@ -31,7 +31,7 @@ type Facts =
 
 const NAMED = { name: z.string().default('t'), by: z.int().default(1) };
 
-/** A value that no MessagePack can hold. */
+/** Returns a cyclic object, which MessagePack cannot encode. */
 function endless(): unknown {
   const ring: Record<string, unknown> = {};
   ring['self'] = ring;
@@ -153,7 +153,7 @@ export const tally = projection<Facts>({
   },
 });
 
-/** The commands above that are defects. */
+/** The commands of `tally` that simulate a bug in a rule. */
 export const DEFECTS = [
   'add_then_throw',
   'add_then_curse',

@@ -1,6 +1,6 @@
 /**
- * A group's machine with a clock that a test turns: commands go in as a caller sends them, entries are
- * made of them, outcomes come out. What was applied is kept, so that a second machine can be told.
+ * A state machine with a manual clock. It turns commands into entries and applies them, and keeps the entries and
+ * outcomes so that a test can replay them.
  */
 import type { Entry } from '../../../src/log/format/command.ts';
 import { packr } from '../../../src/log/format/command.ts';
@@ -20,7 +20,7 @@ export interface WorldOptions {
   readonly epoch?: number;
 }
 
-/** The first moment of every world. */
+/** The initial time of every world. */
 export const DAWN = 1_700_000_000_000;
 
 export class World {
@@ -38,12 +38,12 @@ export class World {
     return this.machine.tables;
   }
 
-  /** Of an entry that came now. */
+  /** The moment that an entry would get if it were applied now. */
   get moment(): Moment {
     return this.machine.momentAt(this.now);
   }
 
-  /** Of a question that is asked now. */
+  /** The moment at which a query would run now. */
   get reading(): QueryMoment {
     return this.machine.readingAt(this.now);
   }
@@ -55,19 +55,19 @@ export class World {
     return this;
   }
 
-  /** Turns the clock. */
+  /** Advances the clock. */
   pass(milliseconds: number): this {
     this.now += milliseconds;
     return this;
   }
 
-  /** A new leader: its first entry is the next command. */
+  /** Starts a new term, which takes effect with the next command. */
   elect(): this {
     this.term += 1;
     return this;
   }
 
-  /** Applies a command as its schema parses it. @throws when the schema refuses it */
+  /** Parses a command with its schema, and applies it. Throws if the data is invalid. */
   apply(type: string, data: unknown, rest: Partial<Entry> = {}): Outcome {
     const rule = this.machine.command(type);
     if (rule === undefined) throw new Error(`no projection knows ${type}`);
@@ -81,7 +81,7 @@ export class World {
     });
   }
 
-  /** Applies an entry that came out of a log: as its bytes say. */
+  /** Applies an entry after a MessagePack round trip, as if it had been read from a log. */
   tell(entry: Entry): Outcome {
     const read = packr.unpack(packr.pack(entry)) as Entry;
     const { outcome, outcomeBytes } = this.machine.apply(read);
@@ -90,14 +90,14 @@ export class World {
     return outcome;
   }
 
-  /** Applies a command that must be applied. @returns its facts and results */
+  /** Applies a command, and returns its facts and results. Throws unless it succeeds. */
   do(type: string, data: unknown): { facts: readonly Fact[]; results: readonly unknown[] } {
     const outcome = this.apply(type, data);
     if (outcome.kind !== 'applied') throw new Error(`${type}: ${JSON.stringify(outcome)}`);
     return { facts: outcome.facts, results: outcome.results ?? [] };
   }
 
-  /** Applies a command that must be refused. @returns why, in the words of the outcome */
+  /** Applies a command, and returns its refusal. Throws unless it is refused. */
   refused(type: string, data: unknown): { code: RefusalCode; about: Record<string, unknown> } {
     const outcome = this.apply(type, data);
     if (outcome.kind !== 'refused')
@@ -105,7 +105,7 @@ export class World {
     return { code: outcome.code, about: { ...outcome.about } };
   }
 
-  /** Proposes what is due now, once. @returns the types that were proposed */
+  /** Applies one round of the duties that are due, and returns their command types. */
   duties(): readonly string[] {
     const { duties } = this.machine.due(this.now);
     for (const { type, data } of duties) this.apply(type, data);

@@ -1,16 +1,16 @@
-/** A store whose writes a test can hold back, let go and make fail: what lies behind it is a real one. */
+/** Wraps a store so that a test can block, release and fail its writes. */
 import type { Pair, Range, Store, StoreBatch } from '../../../src/log/store/store.ts';
 
-/** Stands in front of every write of the stores it is given to. */
+/** Controls the batch writes of every `GatedStore` that shares it. */
 export class Gate {
   #held: Promise<void> = Promise.resolve();
   #open: () => void = () => undefined;
   #failure: Error | undefined;
   #left = Number.POSITIVE_INFINITY;
-  /** Writes that are waiting to be let through. */
+  /** The number of blocked writes. */
   waiting = 0;
 
-  /** From now on writes wait. */
+  /** Blocks new writes until `release`. */
   hold(): void {
     this.#held = new Promise((resolve) => {
       this.#open = resolve;
@@ -23,7 +23,7 @@ export class Gate {
     this.#held = Promise.resolve();
   }
 
-  /** Writes fail once so many more have gone through. */
+  /** Lets `after` more writes succeed, and fails all later ones. */
   fail(cause: Error, after = 0): void {
     this.#failure = cause;
     this.#left = after;

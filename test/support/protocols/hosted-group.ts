@@ -1,4 +1,4 @@
-/** A group with everything around it, on a disk that outlives it: lives that follow each other. */
+/** A single-node group on a disk that outlives it, so that tests can restart the group. */
 import { onTestFinished } from 'vitest';
 import { type Command, decodeEntry } from '../../../src/log/format/command.ts';
 import type { Log } from '../../../src/log/log.ts';
@@ -31,7 +31,7 @@ export async function memoryDisk(): Promise<Disk> {
   return { directory: await temporaryDirectory(), contents, store: memoryStore(contents) };
 }
 
-/** For what only LevelDB knows, such as how many bytes lie where. */
+/** Returns a disk with a real LevelDB, for tests that depend on it, such as those of size estimates. */
 export async function levelDisk(): Promise<Disk> {
   return {
     directory: await temporaryDirectory(),
@@ -48,13 +48,13 @@ export interface Hosted {
   readonly group: Group;
   readonly faults: readonly Error[];
   readonly loopErrors: readonly unknown[];
-  /** A clean end; the disk may then host another life. */
+  /** Stops the group and closes its log. The disk can then be opened again. */
   end(): Promise<void>;
 }
 
 type Changes = Partial<GroupOptions> & { readonly clock?: VirtualClock };
 
-/** Opens the group `main` on a disk; whatever is left open is closed when the test is over. */
+/** Opens the group `main` on a disk, and closes it when the test finishes. */
 export async function hosted(disk: Disk, changes: Changes = {}): Promise<Hosted> {
   const { clock = new VirtualClock(), ...options } = changes;
   const gate = new Gate();
@@ -95,13 +95,13 @@ export function sumOf({ machine }: Group, name: string): number | undefined {
   return machine.tables.of(TALLIES).get(name)?.sum;
 }
 
-/** Adds one to each of `count` names, one after another. */
+/** Adds 1 to each of `count` tallies, with concurrent proposals. */
 export async function addMany(group: Group, count: number, timeout = 0): Promise<void> {
   const names = Array.from({ length: count }, (_, place) => `name ${place}`);
   await Promise.all(names.map((name) => asked(group, add(name), timeout)));
 }
 
-/** A machine that was told the first entries of a group's log, up to `index`, and nothing else. */
+/** Replays the group's log up to `index` into a new state machine. */
 export async function replayedTo({ log }: Hosted, index: number): Promise<StateMachine> {
   const machine = new StateMachine({ projections: PROJECTIONS });
   for (const frame of await framesOf(log, MAIN, 1, { to: index }))
@@ -109,17 +109,14 @@ export async function replayedTo({ log }: Hosted, index: number): Promise<StateM
   return machine;
 }
 
-/**
- * Proposes a command as the API does: parsed by its schema first.
- * @param timeout how long the next leader is waited for
- */
+/** Parses and proposes a command as the API does. `timeout` limits the wait for a leader. */
 export function asked(group: Group, command: Command, timeout = 0): Promise<ProposalResponse> {
   const rule = group.machine.command(command.type);
   const data = rule === undefined ? command.data : rule.schema.parse(command.data);
   return group.propose({ ...command, data }, 'data', timeout);
 }
 
-/** Lets time go by in small steps until something is so: what needs the disk in between gets its turns. */
+/** Advances the clock in steps until `look` returns true. Real I/O can complete between the steps. */
 export async function untilIn(
   clock: VirtualClock,
   step: number,

@@ -1,4 +1,4 @@
-/** Whole groups agreeing by Raft within one process: real logs, real time, links that can be cut. */
+/** An in-process Raft cluster with real logs, real time and links that can be cut. */
 import { randomUUID } from 'node:crypto';
 import { onTestFinished } from 'vitest';
 import { Log } from '../../../src/log/log.ts';
@@ -28,7 +28,7 @@ export interface Member {
   readonly faults: readonly Error[];
   readonly loopErrors: readonly unknown[];
   readonly traces: readonly Trace[];
-  /** All that waits on this node shares the timers that this counts, as on a real one. */
+  /** Counts the underlying timers of the node's timer wheel. */
   readonly timers: CountingClock;
   readonly clock: Clock;
   stop(): Promise<void>;
@@ -37,11 +37,11 @@ export interface Member {
 export interface Life {
   readonly directory?: string;
   readonly projections?: readonly Projection[];
-  /** Whom to ask to be let in; none: it founds the cluster with the voters. */
+  /** The nodes to join through. By default the node founds the cluster with the other voters. */
   readonly join?: readonly string[];
   readonly group?: Partial<GroupOptions>;
   readonly clock?: Clock;
-  /** The grid of its wake-ups, where it is coarser than usual. */
+  /** Overrides the granularity of the node's wake-ups. */
   readonly tick?: Milliseconds;
 }
 
@@ -218,7 +218,7 @@ export class LocalCluster {
     return this.leader!;
   }
 
-  /** Waits until all of these have applied what the leader has. */
+  /** Waits until the members have the same applied index and digest. */
   async untilEqual(members = [...this.members.values()]): Promise<void> {
     await until('all have applied the same', () => {
       const positions = new Set(members.map(({ group }) => group.machine.position.index));

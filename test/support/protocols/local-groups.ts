@@ -1,4 +1,4 @@
-/** Many groups on the nodes of a cluster within one process: hosts above real logs, links that can be cut. */
+/** Hosts additional groups on the nodes of a `LocalCluster`. */
 import { onTestFinished } from 'vitest';
 import type { Command } from '../../../src/log/format/command.ts';
 import type { GroupId } from '../../../src/log/format/group.ts';
@@ -20,7 +20,7 @@ import { CountingClock } from '../log/fixtures.ts';
 import { LocalCluster, type Member } from './local-cluster.ts';
 
 const MIB = 1024 * 1024;
-/** Longer than any change of leaders on a machine that is busy with other things. */
+/** Long enough for an election on a busy machine. */
 const TIMEOUT = 120_000;
 
 export const TIMES: HostingTimes = { round: 50, rest: 300, sealTimeout: 500, led: 5_000 };
@@ -29,12 +29,12 @@ export interface Hosting {
   readonly id: string;
   readonly member: Member;
   readonly groups: Groups;
-  /** Counts what waits in its groups, and in nothing else. */
+  /** Counts only the timers of the hosted groups. */
   readonly clock: CountingClock;
   readonly errors: readonly unknown[];
 }
 
-/** Hosts the groups of a node that is one of a cluster. */
+/** Starts hosting groups on a member of the cluster. */
 export function hosting(member: Member, times: Partial<HostingTimes> = {}): Hosting {
   const clock = new CountingClock(member.clock);
   const errors: unknown[] = [];
@@ -146,7 +146,7 @@ export class LocalGroups {
     return node;
   }
 
-  /** Tells `main`, at whoever leads it. */
+  /** Proposes a command at the leader of `main`. */
   async tell(type: string, data: Command['data']): Promise<ProposalResponse> {
     const leader = await this.cluster.untilLed();
     return leader.group.propose({ type, data, actor: 'test' }, 'dispatch', TIMEOUT);
@@ -164,7 +164,7 @@ export class LocalGroups {
     return member.group.machine.tables.of(GROUPS).get(id);
   }
 
-  /** The node that leads a group, once there is one. */
+  /** Waits until the group has a leader, and returns that node. */
   untilLed(id: string, among = this.nodes): Promise<Hosting> {
     return until(`${id} is led`, () =>
       among.find((node) =>
@@ -191,7 +191,7 @@ export class LocalGroups {
     );
   }
 
-  /** What a node has on its disk and in its memory of anything but main. */
+  /** Returns the groups other than `main` that the node's log still contains. */
   remainsAt({ member }: Hosting): readonly GroupId[] {
     return member.log.groups().filter(({ id }) => id !== 'main');
   }

@@ -1,4 +1,4 @@
-/** Nodes of one process that talk to each other: a `Network` for each, links that can be cut. */
+/** An in-process implementation of `Network`, in which nodes can be isolated. */
 import { setImmediate as turn } from 'node:timers/promises';
 import {
   RequestTimeout,
@@ -20,7 +20,7 @@ export class LocalNetworks {
   readonly #places = new Map<string, Place>();
   readonly #cut = new Set<string>();
   readonly #askers = new Set<() => void>();
-  /** Messages that were carried, for who wants to know how many it takes. */
+  /** The number of messages sent, including dropped ones. */
   carried = 0;
 
   join(identity: PeerIdentity, events: NetworkEvents): Network {
@@ -30,7 +30,7 @@ export class LocalNetworks {
     return new LocalNetwork(this, here, () => this.#leave(identity.nodeId));
   }
 
-  /** Nothing passes between a node and the others, either way. */
+  /** Cuts all links of a node, in both directions. */
   isolate(nodeId: string): void {
     this.#cut.add(nodeId);
     this.#failAskers();
@@ -44,7 +44,7 @@ export class LocalNetworks {
     for (const other of this.#places.values()) this.#greet(here, other);
   }
 
-  /** Fails when nothing passes between the two any more. */
+  /** `lost` rejects when the link between the nodes is cut. `leave` stops watching the link. */
   untilCut(one: string, other: string): { readonly lost: Promise<never>; leave(): void } {
     let look: () => void = () => undefined;
     const lost = new Promise<never>((_, reject) => {
@@ -90,7 +90,7 @@ export class LocalNetworks {
   }
 }
 
-/** Whoever is asked may stop, or wait for what never comes: nobody waits for an answer for ever. */
+/** `late` rejects after `within` milliseconds. `leave` cancels the timer. */
 function untilLate(to: string, within: number): { readonly late: Promise<never>; leave(): void } {
   let leave: () => void = () => undefined;
   const late = new Promise<never>((_, reject) => {
@@ -111,7 +111,7 @@ class LocalNetwork implements Network {
   }
 
   connect(): void {
-    // Everybody is connected to everybody.
+    // All nodes connect automatically.
   }
 
   send(to: string, message: Uint8Array): void {
@@ -123,7 +123,7 @@ class LocalNetwork implements Network {
   }
 
   flush(): void {
-    // What is sent leaves at once.
+    // Messages are not buffered.
   }
 
   async ask(to: string, question: Uint8Array, within: number): Promise<Uint8Array> {

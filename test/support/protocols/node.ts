@@ -1,4 +1,4 @@
-/** A node that only talks: a network on a free port of this machine, and everything it has heard. */
+/** A `TcpNetwork` on a free loopback port that records all its events. */
 import { afterEach } from 'vitest';
 import { realClock } from '../../../src/base/real-clock.ts';
 import { dialWebsocket } from '../../../src/node/engines/cluster-network.ts';
@@ -14,7 +14,7 @@ import {
 
 export const SECRET = 'the secret of these tests';
 
-/** What a test may say differently; the rest is as in a cluster called `c`. */
+/** Overrides for the options of a test node. The default cluster id is `c`. */
 export type Wishes = Partial<Omit<TcpNetworkOptions, 'nodeId' | 'events'>> & {
   readonly events?: Partial<NetworkEvents>;
 };

@@ -1,4 +1,4 @@
-/** A peer that shakes hands as it should and then does what a test wants, down to the bytes. */
+/** A peer that completes the handshake, and then lets a test send arbitrary bytes. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -25,7 +25,7 @@ export class RawPeer {
     });
   }
 
-  /** @throws what the handshake ends with */
+  /** Connects and performs the handshake. Throws if the handshake fails. */
   static async connect(port: number, wishes: Partial<Hello> = {}): Promise<RawPeer> {
     const socket = await dial(port);
     const own: Hello = {
@@ -54,7 +54,7 @@ export class RawPeer {
     for (const bytes of pack([frameOf(kind, body)])) this.socket.write(bytes);
   }
 
-  /** Every frame that comes from now on, as kind and body, until the connection ends. */
+  /** Yields the incoming frames until the connection ends. */
   async *frames(): AsyncGenerator<{ readonly kind: number; readonly body: Buffer }, void> {
     const { reader } = this.met;
     reader.limit = 2 ** 31;
@@ -66,7 +66,7 @@ export class RawPeer {
   }
 }
 
-/** A connection on which nothing was said yet. */
+/** Opens a TCP connection without a handshake. */
 export async function dial(port: number): Promise<Socket> {
   const socket = connect({ host: '127.0.0.1', port });
   socket.on('error', () => undefined);

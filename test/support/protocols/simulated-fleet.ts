@@ -1,4 +1,4 @@
-/** Many members that gossip under virtual time, with real seals and codecs. Round trips take 1 to 5 ms. */
+/** Members that gossip in virtual time, with real encryption and codecs. Round trips take 1 to 5 ms. */
 import type { MemberClaim, MemberState } from '../../../src/protocols/swim/core/messages.ts';
 import { Gossip } from '../../../src/protocols/swim/gossip.ts';
 import { deriveGossipKey } from '../../../src/protocols/swim/packet-cipher.ts';
@@ -15,14 +15,14 @@ export interface SimulatedMember {
   readonly machine: string;
   readonly life: Life;
   readonly gossip: Gossip;
-  /** What it believes of the others, by name. */
+  /** This member's view of the other members, by name. */
   readonly states: Map<string, MemberState>;
 }
 
 export class SimulatedFleet {
   readonly loop = new EventLoop();
   readonly datagrams: Datagrams;
-  /** Those that run. The first one invites the others. */
+  /** The running members. The first is the seed for the others. */
   readonly members = new Map<string, SimulatedMember>();
   /** Suspicions and deaths, as each member learned of them. */
   readonly verdicts: (MemberClaim & { readonly by: string })[] = [];
@@ -97,13 +97,13 @@ export class SimulatedFleet {
     return this.member(machine);
   }
 
-  /** The process ends, and its port is closed. */
+  /** Kills the process, so that connections to it are refused. */
   kill(machine: string): void {
     this.member(machine).life.end();
     this.members.delete(machine);
   }
 
-  /** The machine loses power. */
+  /** Powers the machine off, so that packets to it are silently dropped. */
   silence(machine: string): void {
     this.kill(machine);
     this.#silent.add(machine);
@@ -115,7 +115,7 @@ export class SimulatedFleet {
     while (this.loop.scheduler.step(end));
   }
 
-  /** @returns the milliseconds that it took; infinite if it did not happen in two minutes */
+  /** Runs until `met` returns true. Returns the elapsed milliseconds, or Infinity after two minutes. */
   until(met: () => boolean): number {
     for (let waited = 0; waited < 120_000; waited += 50) {
       if (met()) return waited;
@@ -128,7 +128,7 @@ export class SimulatedFleet {
     return this.until(() => this.#allSay(machine, state));
   }
 
-  /** Until every member takes every other one for alive. */
+  /** Runs until every member lists all others as alive. */
   untilWhole(): number {
     return this.until(() => this.all.every(({ machine }) => this.#allSay(machine, 'alive')));
   }

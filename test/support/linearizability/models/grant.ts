@@ -1,13 +1,12 @@
 /**
- * A grant as clients know it: whose it is, under which token, and how long it is sure to last.
+ * The model of a lease: its holder, fencing token and earliest expiry.
  *
- * Who was never answered does not know the token; then it is known only that it is above all earlier ones,
- * until somebody sees it. A grant is sure until its lease is over, counted from when it was asked for; from
- * then on it may be void at any moment, and nobody says when. `until` allows for clocks that differ.
+ * If the response was lost, the token is only known to exceed all earlier tokens, until another response reveals it.
+ * The lease is counted from the call, minus an allowance for clock skew. After that it may expire at any time.
  */
 import { answeredAt, type Operation } from '../history.ts';
 
-/** Who holds it under which token, as an answer says. */
+/** The holder and token that a response reports. */
 export interface Named {
   readonly holder: string;
   readonly token: number;
@@ -15,20 +14,20 @@ export interface Named {
 
 export interface Grant {
   readonly holder: string;
-  /** Null: nobody has heard it yet. */
+  /** Null until a response reveals the token. */
   readonly token: number | null;
-  /** Microseconds, as the history counts them. */
+  /** The earliest expiry, in microseconds of the history's clock. */
   readonly until: number;
 }
 
-/** How much faster than our clock a cluster's may run, over a lease, before we call it wrong. */
+/** How early a lease may expire because of clock skew, in microseconds. */
 const CLOCK_SLACK = 2_000_000;
 
 export function sureUntil(operation: Operation, leaseMs: number): number {
   return operation.calledAt + leaseMs * 1000 - CLOCK_SLACK;
 }
 
-/** Whether time alone may have ended the grant before the operation was over. */
+/** Reports whether the grant may have expired before the operation completed. */
 export function mayBeVoid(grant: Grant, operation: Operation): boolean {
   return answeredAt(operation) >= grant.until;
 }
@@ -38,7 +37,7 @@ export function tokenKnown(grant: Grant, floor: number): number {
   return grant.token ?? floor;
 }
 
-/** The grant, now that `token` is said to be its token; undefined: it cannot be. */
+/** Returns the grant with the observed token, or undefined if the grant cannot have that token. */
 export function identified(grant: Grant, token: number, floor: number): Grant | undefined {
   if (grant.token !== null) return grant.token === token ? grant : undefined;
   return token > floor ? { ...grant, token } : undefined;
@@ -54,7 +53,7 @@ type Naming =
   | ({ readonly kind: 'refused' | 'taken' | 'held' } & Named)
   | { readonly kind: 'stale' | 'seen'; readonly held: Named | null };
 
-/** Tokens only grow: whether an answer names one whose time is over. `known`: the highest there was. */
+/** Reports whether a response has a token that is outdated, given that `known` was already issued. */
 export function namesPast(output: { readonly kind: string }, known: number): boolean {
   const { kind } = output;
   if (kind === 'granted') return (output as Naming & { kind: 'granted' }).token <= known;
@@ -62,7 +61,7 @@ export function namesPast(output: { readonly kind: string }, known: number): boo
   return named !== null && named.token < known;
 }
 
-/** Who holds it, as an answer says; null: it does not say. */
+/** Returns the holder and token in a response, or null if it has none. */
 function namedIn(output: Naming): Named | null {
   if ('held' in output) return output.held;
   return 'holder' in output ? output : null;

@@ -1,10 +1,10 @@
 /**
- * A resource with an ETag: each change gives it a higher one, and a write may say which it must still have
- * (`If-Match`; 0 is `If-None-Match: *`: there must be none yet).
+ * The model of a resource whose ETag increases with each write. A write may require a certain ETag with `If-Match`. The
+ * ETag 0 stands for `If-None-Match: *`.
  *
  * ```
  *  put value, if 17 ─▶ written 42      the ETag was 17, and is 42
- *                   ─▶ changed 23      the ETag was 23, and is
+ *                   ─▶ changed 23      the ETag is 23, so nothing is written
  *  read             ─▶ value, 42
  * ```
  */
@@ -12,7 +12,7 @@ import type { Model } from '../model.ts';
 
 export type GuardedInput =
   | { readonly kind: 'read' }
-  /** `if`: null: unconditional. */
+  /** `if` is the required ETag, or null for an unconditional write. */
   | { readonly kind: 'put'; readonly value: number; readonly if: number | null };
 
 export type GuardedOutput =
@@ -21,15 +21,15 @@ export type GuardedOutput =
   | { readonly kind: 'seen'; readonly index: number; readonly value: number };
 
 interface GuardedState {
-  /** Null: there is none. */
+  /** Null if the resource does not exist. */
   readonly value: number | null;
-  /** Null: whoever wrote it heard nothing. 0: there is none. */
+  /** The ETag: 0 if the resource does not exist, and null if the last write's response was lost. */
   readonly index: number | null;
-  /** The ETag is at least this. */
+  /** A lower bound on the ETag. */
   readonly floor: number;
 }
 
-/** What a read answers that finds nothing. */
+/** The result of reading a resource that does not exist. */
 export const NOTHING: GuardedOutput = { kind: 'seen', index: 0, value: 0 };
 
 function withIndex(state: GuardedState, index: number): GuardedState | undefined {
@@ -44,7 +44,7 @@ function read(state: GuardedState, index: number, value: number): readonly Guard
 
 type Put = Extract<GuardedInput, { readonly kind: 'put' }>;
 
-/** As it was before a put that took effect; undefined: its condition was not met. */
+/** Returns the state in which the put's precondition holds, or undefined if it cannot hold. */
 function met(state: GuardedState, { if: wanted }: Put): GuardedState | undefined {
   return wanted === null ? state : withIndex(state, wanted);
 }

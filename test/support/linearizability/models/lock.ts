@@ -1,5 +1,5 @@
 /**
- * A lock: free or held under a token, and every token higher than all before it, for ever.
+ * The model of a lock. Each grant has a higher token than all earlier grants.
  *
  * ```
  *  acquire   free, or its own ─▶ granted a higher token        held by another ─▶ refused, naming it
@@ -42,7 +42,7 @@ export type LockOutput =
 
 interface LockState {
   readonly grant: Grant | undefined;
-  /** No token given from now on is as low. */
+  /** Every future token is greater than this value. */
   readonly floor: number;
 }
 
@@ -85,7 +85,7 @@ const RULES: { readonly [Kind in LockInput['kind']]: Rule<Kind> } = {
   },
 };
 
-/** What needs the current token: `changed` where the caller has it; else it is told who has. */
+/** Models an operation that needs the current token. Applies `changed` if the caller has it, and else expects `stale`. */
 function held(
   state: LockState,
   { owner, token }: { readonly owner: string; readonly token: number },
@@ -102,7 +102,7 @@ function held(
   return isItsOwn ? [] : seen(state, output.held);
 }
 
-/** The state in which an answer may say this. */
+/** Returns the states that are consistent with the reported holder. */
 function seen(state: LockState, named: Named | null): readonly LockState[] {
   if (named === null) return state.grant === undefined ? [state] : [];
   if (state.grant?.holder !== named.holder) return [];
@@ -114,7 +114,7 @@ function outputOf({ answer }: LockOperation): LockOutput | undefined {
   return answer.kind === 'answered' ? answer.output : undefined;
 }
 
-/** The state, and what time may have made of it. */
+/** Returns the state, plus the state after expiry if the lease may have ended. */
 function standings(state: LockState, operation: LockOperation): readonly LockState[] {
   const { grant, floor } = state;
   if (grant === undefined || !mayBeVoid(grant, operation)) return [state];

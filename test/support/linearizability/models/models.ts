@@ -1,4 +1,4 @@
-/** Which model an object goes by is in its name: `lock/a`, `work/7`, `queue/b`, `register/x`. */
+/** Selects an object's model by the prefix of its key: `lock/a`, `work/7`, `queue/b`, `register/x`. */
 import type { Model } from '../model.ts';
 import { GUARDED } from './guarded.ts';
 import { LOCK } from './lock.ts';

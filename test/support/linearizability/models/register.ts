@@ -1,4 +1,4 @@
-/** A register: a value that is read, written, and exchanged if it is as expected. */
+/** The model of a register with read, write and compare-and-swap. */
 import type { Model } from '../model.ts';
 
 export type RegisterInput =
@@ -6,7 +6,6 @@ export type RegisterInput =
   | { readonly kind: 'write'; readonly value: number }
   | { readonly kind: 'exchange'; readonly expected: number; readonly value: number };
 
-/** Of a read: the value. Of an exchange: whether the value was as expected. */
 export type RegisterOutput =
   | { readonly kind: 'value'; readonly value: number }
   | { readonly kind: 'written' }

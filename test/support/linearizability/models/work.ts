@@ -1,5 +1,5 @@
 /**
- * The life of one item of work, claimed by its name.
+ * The model of one work item that is claimed by its id.
  *
  * ```
  *            add            claim: token         start
@@ -9,8 +9,8 @@
  *                                           └──▶ complete, fail: over, for ever
  * ```
  *
- * At most one holder at a time, each under a higher token; what another token says changes nothing and is
- * told who holds the item.
+ * An item has at most one holder, and each claim has a higher token. A request with a stale token changes nothing, and
+ * its response names the current holder.
  */
 import type { Operation } from '../history.ts';
 import type { Model } from '../model.ts';
@@ -25,7 +25,7 @@ import {
   tokenKnown,
 } from './grant.ts';
 
-/** What the holder says of it, and how the item stands then. */
+/** The status that each action of the holder leads to. */
 const WORDS = {
   start: 'started',
   release: 'waiting',
@@ -48,11 +48,11 @@ export type WorkOutput =
   | { readonly kind: 'done' }
   | ({ readonly kind: 'taken' } & Named)
   | { readonly kind: 'stale'; readonly held: Named | null }
-  /** It is over, or what is to be started has started: the answer does not say which. */
+  /** The item has ended, or was already started. The response does not distinguish the two. */
   | { readonly kind: 'illegal' }
   | Seen;
 
-/** What a reader, or a caller that comes too late or too early, is told. */
+/** The state of the item, as a read or a refusal reports it. */
 type Seen =
   | { readonly kind: 'missing' }
   | { readonly kind: 'waiting' }
@@ -119,7 +119,7 @@ function said(
   return state.kind === 'held' && output.held.token !== token ? seenHeld(state, output.held) : [];
 }
 
-/** Undefined: the item is not in a state for this word. */
+/** Returns the state after the holder's action, or undefined if the action is not allowed. */
 function leadsTo({ grant, floor, ...rest }: Held, word: Word): WorkState | undefined {
   const status = WORDS[word];
   if (status === 'started')
@@ -152,7 +152,7 @@ function outputOf({ answer }: WorkOperation): WorkOutput | undefined {
   return answer.kind === 'answered' ? answer.output : undefined;
 }
 
-/** The state, and what time may have made of it. */
+/** Returns the state, plus the state after expiry if the lease may have ended. */
 function standings(state: WorkState, operation: WorkOperation): readonly WorkState[] {
   if (state.kind !== 'held' || !mayBeVoid(state.grant, operation)) return [state];
   return [state, { kind: 'waiting', floor: tokenKnown(state.grant, state.floor) }];
