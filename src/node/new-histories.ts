@@ -33,10 +33,11 @@ import {
 } from '../log/recovery/copy-detector.ts';
 import {
   baseHistory,
-  HISTORIES,
-  requiredGroupHistory,
   deriveGroupHistory,
+  HISTORIES,
+  HISTORIES_SINCE,
   type NewHistory,
+  requiredGroupHistory,
 } from '../projections/state-machine/histories.ts';
 import type { ReadonlyTables } from '../projections/state-machine/projection.ts';
 import { rulesInForce } from '../projections/state-machine/rules.ts';
@@ -83,7 +84,7 @@ export class NewHistories implements Check {
       history: this.#history,
       base: baseHistory(log.identity.clusterId, MAIN),
       // A standalone node that was restored on purpose will not be downgraded, so it may raise the rules version.
-      raisesRules: isAlone && config.restored && rulesInForce(tables) < 2,
+      raisesRules: isAlone && config.restored && rulesInForce(tables) < HISTORIES_SINCE,
     };
   };
 
@@ -94,7 +95,11 @@ export class NewHistories implements Check {
       const history = this.#wantedIn(id);
       if (history === undefined || tables.of(HISTORIES).get(history) !== undefined)
         return undefined;
-      return { history, base: baseHistory(clusterId, id), raisesRules: rulesInForce(tables) < 2 };
+      return {
+        history,
+        base: baseHistory(clusterId, id),
+        raisesRules: rulesInForce(tables) < HISTORIES_SINCE,
+      };
     };
   }
 
@@ -107,7 +112,7 @@ export class NewHistories implements Check {
 
   /** Reports whether `main` may still begin a history that this node has not applied. */
   #isAheadOf(main: ReadonlyTables | undefined): boolean {
-    return this.#isPending && main !== undefined && rulesInForce(main) >= 2;
+    return this.#isPending && main !== undefined && rulesInForce(main) >= HISTORIES_SINCE;
   }
 
   /** Starts tracking `main`, which must be open. */
@@ -129,7 +134,9 @@ export class NewHistories implements Check {
   }
 
   #begins(tables: ReadonlyTables): boolean {
-    return this.#isPending && (this.#origin === 'copied' || rulesInForce(tables) >= 2);
+    return (
+      this.#isPending && (this.#origin === 'copied' || rulesInForce(tables) >= HISTORIES_SINCE)
+    );
   }
 
   #logResult({ machine, isLeader }: Group): void {

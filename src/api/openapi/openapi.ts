@@ -6,8 +6,7 @@ import type { z } from 'zod';
 import type { Role } from '../../projections/state-machine/projection.ts';
 import { Problem, Written } from '../responses/parts.ts';
 import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
-import { renderDocsPage, PAGE_HEADERS } from './docs-page.ts';
-import { content, type Endpoint, ok } from '../endpoint/endpoint.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
 import { exampleBody, exampleOfSample } from './examples.ts';
 import { type JsonSchema, JsonSchemas } from './json-schemas.ts';
 import { AREAS, areaOf, operationIdOf } from './operations.ts';
@@ -216,34 +215,6 @@ export function buildOpenApi(endpoints: readonly Endpoint[], version: string): O
     paths,
     components: { schemas: describing.schemas.components, securitySchemes: SECURITY_SCHEMES },
   } as OpenApiDocument;
-}
-
-/** Returns the endpoints `/openapi.json` and `/docs`. Both are included in the document that they serve. */
-export function createDocsEndpoints(
-  endpoints: readonly Endpoint[],
-  version: string,
-): readonly Endpoint[] {
-  const described: Endpoint = {
-    method: 'GET',
-    path: '/openapi.json',
-    summary: 'Describe this API in OpenAPI 3.1.',
-    role: null,
-    produces: ['application/json'],
-    reply: () => ok(once()),
-  };
-  const shown: Endpoint = {
-    method: 'GET',
-    path: '/docs',
-    summary: 'Show the documentation of this API.',
-    role: null,
-    produces: ['text/html'],
-    reply: () => content(renderDocsPage(once(), version), PAGE_HEADERS),
-  };
-  const all = [...endpoints, described, shown];
-  let description: OpenApiDocument | undefined;
-  // Cached, because the endpoints do not change while a node runs.
-  const once = (): OpenApiDocument => (description ??= buildOpenApi(all, version));
-  return [described, shown];
 }
 
 /** Response schemas of endpoints that declare none in their endpoint table. */

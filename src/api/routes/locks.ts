@@ -62,7 +62,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       type: 'release_lock',
       query: {
         owner: owner.optional(),
-        token: INDEX.optional(),
+        token: INDEX.optional().describe('The fencing token, if it is not in the body.'),
       },
       problems: [...HELD, 'not-found'],
     }),

@@ -1,11 +1,11 @@
 /** HTTP endpoints for fleet nodes. Nodes are registered and drained through `POST /v1/commands`. */
 import { z } from 'zod';
-import { COUNT, IDENTIFIER, INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { COUNT, NODE_ID } from '../../projections/state-machine/fields.ts';
 import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import type { Page, PageRequest } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
-import { NODE_LEVELS, NODE_STATES } from '../../projections/nodes/node-table.ts';
+import { NODES as NODE_TABLE } from '../../projections/nodes/node-table.ts';
 import { type Load, LOAD, loadScore } from '../../protocols/fleet/report.ts';
 import { pageOf } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
@@ -16,50 +16,11 @@ import { fetchingQuery, longQuery, query, resourceOr404 } from '../endpoint/quer
 import { command } from '../endpoint/write.ts';
 import { OWN_NAME } from '../endpoint/machine-limits.ts';
 
-const STATE = z
-  .enum(NODE_STATES)
-  .describe('The state in the log. `suspect`: it did not answer and may be dead.');
-
-const FleetNode = z
-  .object({
-    node_id: z.string(),
-    roles: z.array(z.string()).describe('The roles of the node. Its operator chooses the names.'),
-    gpu_model: z.string().nullable().describe('Null: it has no GPU.'),
-    gpu_count: COUNT.describe('Its GPUs.'),
-    cpu_milli: COUNT.describe('Its CPUs, in thousandths.'),
-    memory_mib: COUNT.describe('Its memory in MiB.'),
-    datacenter: z.string().nullable().describe('The location.'),
-    addresses: z.array(z.string()).describe('Its addresses, best first.'),
-    version: z.string().nullable().describe('Its version of Quorate.'),
-    worker: z
-      .object({
-        queues: z.array(z.string()).describe('The queues that it claims from.'),
-        work_types: z.array(z.string()).nullable().describe('Its types of work; null: any.'),
-        capabilities: z.array(z.string()).describe('Labels that items of work can require.'),
-      })
-      .nullable()
-      .describe('The work that it claims; null: it runs no worker.'),
-    reports: z.boolean().describe('It sends heartbeats. If they stop, the node counts as dead.'),
-    state: STATE,
-    incarnation: COUNT.describe('Rises when the node refutes a false report about it.'),
-    is_drained: z.boolean().describe('It gets no new work.'),
-    level: z
-      .enum(NODE_LEVELS)
-      .describe('Its load and health. Unless `normal`, it gets items last, and no jobs.'),
-    benched_until: TIME.nullable().describe(
-      'It failed items that others completed, and gets no work until then; null: it is not benched.',
-    ),
-    slowed_until: TIME.nullable().describe(
-      'It fails item after item, and gets the next one no sooner; null: it does not have to wait.',
-    ),
+const FleetNode = NODE_TABLE.schema
+  .extend({
     can_accept_jobs: z
       .boolean()
       .describe('It is alive, at the level `normal`, and neither drained nor benched.'),
-    registered_index: INDEX.describe('The entry that first registered it.'),
-    state_since: TIME.describe('The time of its last change of state.'),
-    died_at: TIME.nullable().describe('When it was last found dead; null: never.'),
-    entry_index: INDEX.describe('The entry that changed it last.'),
-    changed_index: INDEX,
   })
   .meta({ id: 'FleetNode', description: 'A node of the fleet.' });
 
@@ -109,7 +70,10 @@ export const NODES: readonly Endpoint[] = [
     operation: 'listNodes',
     summary: 'List the nodes of the fleet.',
     response: pageOf(ListedNode).meta({ id: 'FleetNodePage', description: 'A page of nodes.' }),
-    query: { ...LIST, state: STATE.optional() },
+    query: {
+      ...LIST,
+      state: FleetNode.shape.state.optional().describe('Only nodes in this state.'),
+    },
     consistency: 'local',
     reply: async ({ serving, group, query: { state, ...asked } }) => {
       const read = (page: PageRequest) => listNodes(group.machine.tables, { ...page, state });
@@ -128,7 +92,7 @@ export const NODES: readonly Endpoint[] = [
     summary: 'Get a node of the fleet.',
     machines: OWN_NAME,
     response: FleetNode,
-    params: { node_id: IDENTIFIER },
+    params: { node_id: NODE_ID },
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
@@ -141,7 +105,7 @@ export const NODES: readonly Endpoint[] = [
     operation: 'getNodeHistory',
     summary: 'Get the changes of a node, newest first.',
     response: NodeHistory,
-    params: { node_id: IDENTIFIER },
+    params: { node_id: NODE_ID },
     query: HISTORY_QUERY,
     consistency: 'linearizable',
     problems: ['not-found'],

@@ -1,14 +1,14 @@
 /** HTTP endpoints for webhooks. Responses never include a secret, and include only the origin of a URL. */
 import { z } from 'zod';
 import { EVENT_TYPES } from '../../projections/webhooks/events.ts';
-import { WEBHOOKS as WEBHOOK_TABLE } from '../../projections/webhooks/outbox.ts';
+import { OUTBOX, WEBHOOKS as WEBHOOK_TABLE } from '../../projections/webhooks/outbox.ts';
 import {
   listWaitingEvents,
   listWebhooks,
   webhookView,
 } from '../../projections/webhooks/webhook-queries.ts';
 import { NEW_WEBHOOK, PUT_WEBHOOK } from '../../projections/webhooks/webhooks.ts';
-import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { COUNT } from '../../projections/state-machine/fields.ts';
 import { pageOf } from '../responses/parts.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
@@ -16,33 +16,18 @@ import { list, LIST } from '../endpoint/list.ts';
 import { notFound, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 
-const Webhook = z
-  .object({
-    id: NEW_WEBHOOK.shape.id,
-    origin: z.string().describe('Scheme, host and port of its URL.'),
-    events: z.array(z.enum(EVENT_TYPES)).describe('The types of events that it gets.'),
-    format: NEW_WEBHOOK.shape.format.unwrap().describe('The form of the body.'),
-    cursor: COUNT.describe('Events up to this sequence number were delivered, skipped or dropped.'),
-    backlog: COUNT.describe('Events that wait.'),
-    delivered: COUNT.describe('Events that the receiver took.'),
-    skipped: COUNT.describe('Events that an operator gave up.'),
-    dropped: COUNT.describe('Events that were lost because too many waited.'),
-    delivered_at: TIME.nullable().describe('The time of the last delivery.'),
-    error: z.string().nullable().describe('Why the next event is not delivered yet.'),
-    failing_since: TIME.nullable().describe(
-      'The time of the first failure since the last delivery.',
-    ),
-    changed_index: INDEX,
-  })
+const Webhook = WEBHOOK_TABLE.schema
+  .omit({ sealed: true, queued: true, incarnation: true })
+  .extend({ backlog: COUNT.describe('Events that wait.') })
   .meta({ id: 'Webhook', description: 'A receiver of events, and how far it has got them.' });
 
 const WaitingEvent = z
   .object({
-    sequence: COUNT.describe('Its number among the events of this webhook.'),
+    sequence: OUTBOX.schema.shape.sequence,
     type: z.enum([...EVENT_TYPES, 'test']).describe('The type of the event.'),
     data: z.record(z.string(), z.unknown()).describe('The fields that the receiver gets.'),
-    index: INDEX.describe('The entry that caused it.'),
-    at: TIME.describe('The time of that entry.'),
+    index: OUTBOX.schema.shape.index,
+    at: OUTBOX.schema.shape.at,
   })
   .meta({ id: 'WaitingEvent', description: 'An event that is not delivered yet.' });
 

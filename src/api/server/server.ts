@@ -43,7 +43,7 @@ import {
   type ServerContext,
 } from '../endpoint/endpoint.ts';
 import { withPast } from '../endpoint/past.ts';
-import { createDocsEndpoints } from '../openapi/openapi.ts';
+import { createDocsEndpoints } from '../openapi/docs-endpoints.ts';
 import { PEERS_PATH, servePeers } from './peers.ts';
 import { serveRelay } from './relay.ts';
 import { type Exchange, FastifyEndpointRequest, send } from '../endpoint/fastify-adapter.ts';

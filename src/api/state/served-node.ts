@@ -25,7 +25,8 @@ import type { Upgrade } from '../../protocols/upgrade/upgrade.ts';
 import type { VoterConfig } from '../../protocols/membership/voter-list.ts';
 import type { Activity } from '../../projections/history/activity.ts';
 import type { SharedSurvey } from './fleet-survey.ts';
-import type { PeerReports } from './peer-reports.ts';
+import type { ClusterHealth } from '../../projections/why/cluster-alerts.ts';
+import type { Load } from '../../protocols/fleet/report.ts';
 import type { PastReader } from '../past/past-reader.ts';
 import type { Websocket } from '../../protocols/transport/websocket-stream.ts';
 
@@ -116,7 +117,10 @@ export interface ServedNode {
   /** Undefined in a view of the past, which surveys anew for each request. */
   readonly survey?: Pick<SharedSurvey, 'get'>;
   /** Undefined in a view of the past, which knows only the tables. */
-  readonly peers?: Pick<PeerReports, 'health' | 'loadsOf'>;
+  readonly peers?: {
+    health(): Promise<ClusterHealth>;
+    loadsOf(names: readonly string[]): Promise<readonly (Load | null)[]>;
+  };
   /** Undefined on a standalone node. */
   readonly peering: Peering | undefined;
   /** Exchanges requests with other nodes. Undefined on a standalone node. */

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServedNode } from '../../api/state/served-node.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
-import { type NodeRow, NODES } from '../../projections/nodes/node-table.ts';
+import { type NodeRow, NODES, NODES_SINCE } from '../../projections/nodes/node-table.ts';
 import { Loop, type LoopStatus } from '../../base/loop.ts';
 import { Fleet } from '../../protocols/fleet/fleet.ts';
 import { type Registration, mergeRegistration } from '../../protocols/fleet/registration.ts';
@@ -13,10 +13,8 @@ import { HostMonitor } from './host-load.ts';
 import { realClock } from '../../base/real-clock.ts';
 import { VERSION } from '../../base/version.ts';
 
-/** The first rules version that supports fleet nodes. */
-const RULES_MIN = 2;
 /** The first rules version under which every leader accepts all fields of a report. */
-const RULES_FULL_REPORTS = 3;
+const FULL_REPORTS_SINCE = 3;
 
 export interface FleetServiceOptions extends GossipServiceOptions {
   /** Returns this node's URL once it is listening. */
@@ -54,8 +52,8 @@ export class FleetService {
       clock: realClock,
       interval,
       run: async () => {
-        // Nodes cannot be registered until the upgrade to `RULES_MIN` is finished.
-        if (rulesInForce(main.machine.tables) >= RULES_MIN) await reporter.beat();
+        // Nodes cannot be registered until the upgrade to `NODES_SINCE` is finished.
+        if (rulesInForce(main.machine.tables) >= NODES_SINCE) await reporter.beat();
       },
       onError,
     });
@@ -92,7 +90,7 @@ export class FleetService {
 
   /** Until an upgrade is finished, the leader may run a release that would refuse a forwarded report as a whole. */
   #forLeader(report: Report): Report {
-    const isUpgraded = rulesInForce(this.#options.main.machine.tables) >= RULES_FULL_REPORTS;
+    const isUpgraded = rulesInForce(this.#options.main.machine.tables) >= FULL_REPORTS_SINCE;
     return isUpgraded ? report : forOlderNodes(report);
   }
 

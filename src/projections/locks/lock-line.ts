@@ -31,6 +31,8 @@ import {
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
 import { LOCKS, lockStateOf } from './lock-table.ts';
+import { timeWhen, TOKEN } from '../state-machine/fields.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 
 /** The rules version that introduced lines. */
 export const LINES_SINCE = 3;
@@ -58,12 +60,10 @@ export const LOCK_WAITERS = defineTable({
   columns: {
     name: LOCKS.schema.shape.name,
     owner: LOCKS.schema.shape.owner.describe('The owner that waits for the lock.'),
-    // The token of the first join, which orders the line.
-    joined_index: z.int().min(0),
-    joined_at: z.number().describe('The time it began to wait, in milliseconds since 1970.'),
-    deadline_at: z.number(),
-    // The token of the newest join. Offers and roll calls do not change it.
-    confirmed_index: z.int().min(0),
+    joined_index: TOKEN.describe('The token of the first join, which orders the line.'),
+    joined_at: timeWhen('the owner began to wait'),
+    deadline_at: timeWhen('the owner loses its place'),
+    confirmed_index: TOKEN.describe('The token of the newest join.'),
   },
   key: waiterKey,
   indexes: { by_arrival: ['name', 'joined_index'], by_deadline: ['deadline_at'] },
@@ -81,17 +81,24 @@ export const LINE_REFUSALS = {
   },
 } satisfies Record<string, RefusalReason>;
 
-interface Deadline {
-  readonly deadline_at: number;
-}
+const WAITER = LOCK_WAITERS.schema.pick({ name: true, owner: true });
+const PLACE = LOCK_WAITERS.schema.pick({ name: true, owner: true, deadline_at: true }).shape;
 
-export type LineFacts =
-  | ({ readonly type: 'lock_wait_began'; readonly position: number } & LockWaiter & Deadline)
-  | ({ readonly type: 'lock_wait_confirmed' } & LockWaiter & Deadline)
-  | ({ readonly type: 'lock_wait_abandoned' } & LockWaiter)
-  | ({ readonly type: 'lock_wait_expired' } & LockWaiter)
-  | ({ readonly type: 'lock_offered' } & LockWaiter & Deadline)
-  | ({ readonly type: 'lock_waiters_called'; readonly name: string } & Deadline);
+export const LINE_FACTS = {
+  lock_wait_began: fact('An owner joined the line for a lock.', {
+    ...PLACE,
+    position: z.int().min(1).describe('Its position in the line, from 1.'),
+  }),
+  lock_wait_confirmed: fact('A waiter confirmed its place.', PLACE),
+  lock_wait_abandoned: fact('A waiter left the line.', WAITER.shape),
+  lock_wait_expired: fact('A waiter missed its turn, or did not confirm its place.', WAITER.shape),
+  lock_offered: fact('A free lock is kept for the first waiter.', PLACE),
+  lock_waiters_called: fact('A turn was missed, so all waiters must confirm their places.', {
+    name: PLACE.name,
+    deadline_at: timeWhen('unconfirmed places end'),
+  }),
+};
+type LineFacts = FactOf<typeof LINE_FACTS>;
 
 export function lineLength(tables: ReadonlyTables, name: string): number {
   return tables.of(LOCK_WAITERS).count('by_lock', name);
@@ -123,7 +130,7 @@ function isFree(tables: ReadonlyTables, moment: Moment, name: string): boolean {
 }
 
 /** Returns the log time at which a place ends, including the grace period of a new term. */
-export function placeEndsAt({ deadline_at }: Deadline, moment: Moment): number {
+export function placeEndsAt({ deadline_at }: LockWaiterRow, moment: Moment): number {
   return grantExpiresAt({ deadline_at, lease_ms: TURN_MS }, moment);
 }
 
@@ -228,8 +235,6 @@ function soonestPlaces(tables: ReadonlyTables, moment: Moment): LockWaiterRow[] 
   }
   return rows;
 }
-
-const WAITER = LOCK_WAITERS.schema.pick({ name: true, owner: true });
 
 function lastConfirmed(tables: ReadonlyTables, waiter: LockWaiter): number {
   return tables.of(LOCK_WAITERS).get(waiterKey(waiter))?.confirmed_index ?? 0;

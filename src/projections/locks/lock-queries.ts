@@ -39,7 +39,7 @@ export const Lock = z
       acquired_at: COLUMN.acquired_at,
       // In the first seconds of a term, the grace period can put this after the end of the lease.
       deadline_at: COLUMN.deadline_at,
-      expires_in: SECONDS,
+      expires_in: SECONDS.describe('Seconds until the lease ends, by the clock of this node.'),
       changed_index: COLUMN.changed_index,
       ...LINE.shape,
     }),
@@ -48,7 +48,7 @@ export const Lock = z
       name: COLUMN.name,
       last_owner: COLUMN.owner.describe('The owner whose lease ended.'),
       blocked_until: COLUMN.blocked_until.unwrap(),
-      retry_after_seconds: SECONDS,
+      retry_after_seconds: SECONDS.describe('Seconds until the lock delay ends.'),
       changed_index: COLUMN.changed_index,
       ...LINE.shape,
     }),

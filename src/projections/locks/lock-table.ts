@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { grantExpiresAt, isGrantExpired } from '../state-machine/grants.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
+import { CHANGED_INDEX, COUNT, IDENTIFIER, timeWhen, TOKEN } from '../state-machine/fields.ts';
 import type { Moment } from '../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
@@ -18,16 +18,18 @@ export const LOCKS = defineTable({
     // A delayed lock keeps its last holder here.
     owner: IDENTIFIER.describe('The holder of the lock.'),
     token: TOKEN,
-    acquired_at: z.number().describe('The time it was acquired, in milliseconds since 1970.'),
-    deadline_at: z.number(),
-    lease_ms: z.int().min(0),
-    lock_delay_ms: z.int().min(0),
+    acquired_at: timeWhen('the lock was acquired'),
+    deadline_at: timeWhen('the lease ends'),
+    lease_ms: COUNT.describe('The length of the lease in milliseconds.'),
+    lock_delay_ms: COUNT.describe(
+      'Milliseconds for which nobody gets the lock after a lost lease.',
+    ),
     // Null unless the lock is delayed.
     blocked_until: z.number().describe('From then on the lock can be acquired.').nullable(),
-    state: z.enum(['held', 'delayed']),
-    // Consecutive acquisitions by the same owner. Above 1, the owner name alone does not identify the grant.
-    acquired_count: z.int().min(1),
-    changed_index: z.int().min(0),
+    state: z.enum(['held', 'delayed']).describe('`delayed`: the lock delay has begun.'),
+    // Above 1, the owner name alone does not identify the grant.
+    acquired_count: z.int().min(1).describe('Consecutive acquisitions by the same owner.'),
+    changed_index: CHANGED_INDEX,
   },
   key: (row) => row.name,
   indexes: {

@@ -39,9 +39,9 @@ import {
 } from '../state-machine/projection.ts';
 import {
   LINE_COMMANDS,
+  LINE_FACTS,
   LINE_FOLDS,
   LINE_REFUSALS,
-  type LineFacts,
   linesDue,
   LOCK_WAITERS,
   type LockWaiter,
@@ -86,6 +86,7 @@ const COLUMN = LOCKS.schema.shape;
 const HOLDER = { name: COLUMN.name, owner: COLUMN.owner, token: COLUMN.token };
 
 const FACTS = {
+  ...LINE_FACTS,
   lock_acquired: fact('An owner acquired a lock.', {
     ...HOLDER,
     deadline_at: COLUMN.deadline_at,
@@ -104,7 +105,7 @@ const FACTS = {
   }),
   lock_expired: fact('The lease and any lock delay ended, so the lock is free.', HOLDER),
 };
-type Facts = FactOf<typeof FACTS> | LineFacts;
+type Facts = FactOf<typeof FACTS>;
 
 const acquireSchema = LOCKS.schema.pick({ name: true, owner: true }).extend({
   ttl_seconds: z
@@ -221,7 +222,11 @@ function refuseStaleToken({ owner, token }: LockRow): Refusal {
 }
 
 const held = LOCKS.schema.pick({ name: true, owner: true, token: true });
-const released = held.extend({ token: TOKEN.nullable().default(null) });
+const released = held.extend({
+  token: TOKEN.nullable()
+    .default(null)
+    .describe('The fencing token. It is required if the owner acquired the lock more than once.'),
+});
 
 function renew(ctx: RuleContext, claim: Claim): Decision {
   const grip = checkHolder(ctx, claim);

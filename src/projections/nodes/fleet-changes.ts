@@ -1,6 +1,6 @@
 /** The last join, death or departure of each node, since rules version 3. Other groups copy these rows into their logs. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
+import { NODE_ID, TOKEN } from '../state-machine/fields.ts';
 import {
   DUTIES_MAX,
   type Moment,
@@ -10,18 +10,20 @@ import {
 import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { NODES, type NodeState } from './node-table.ts';
 
+const FLEET_CHANGES_SINCE = 3;
+
 export const FLEET_CHANGES = defineTable({
   name: 'fleet_changes',
   key: (row) => row.node_id,
   columns: {
-    node_id: IDENTIFIER,
+    node_id: NODE_ID,
     event: z
       .enum(['join', 'dead', 'left'])
       .describe('`join`: the node registered for the first time, or returned.'),
     at: z.int().min(0).describe('When `main` recorded it, in milliseconds since 1970.'),
     token: TOKEN.describe('The token of the entry of `main` that recorded it.'),
   },
-  since: 3,
+  since: FLEET_CHANGES_SINCE,
   // The descending order lets a reader stop at the first change that it already has.
   indexes: { newest_first: [(row) => -row.token] },
 });
@@ -40,7 +42,8 @@ export function noteFleetChange(
   const before = tables.of(NODES).get(node_id);
   const event = EVENT_OF[state];
   const isNew = before === undefined || EVENT_OF[before.state] !== event;
-  if (rules >= 3 && isNew) tables.of(FLEET_CHANGES).put({ node_id, event, at, token });
+  if (rules >= FLEET_CHANGES_SINCE && isNew)
+    tables.of(FLEET_CHANGES).put({ node_id, event, at, token });
 }
 
 /** Returns about `DUTIES_MAX` changes after `token`, oldest first. The changes of one entry are never split. */

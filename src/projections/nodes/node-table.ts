@@ -1,8 +1,18 @@
 /** The table of the fleet's nodes. It holds the state agreed in the log, not the local view of any one node. */
+import { z } from 'zod';
 import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import type { ClaimFilter } from '../placement/claim-filter.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
+import {
+  CHANGED_INDEX,
+  COUNT,
+  IDENTIFIER,
+  INDEX,
+  NODE_ID,
+  TIME,
+  timeWhen,
+} from '../state-machine/fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { GPU_MODEL } from '../placement/gpu-power.ts';
 
 /**
  * Maximum number of rows. At the limit, a new node evicts a node that left or, failing that, a dead node, least
@@ -17,77 +27,69 @@ export type NodeState = (typeof NODE_STATES)[number];
 export const NODE_LEVELS = ['normal', 'degraded', 'overloaded'] as const;
 export type NodeLevel = (typeof NODE_LEVELS)[number];
 
-export type NodeWorker = Pick<ClaimFilter, 'queues' | 'work_types' | 'capabilities'>;
+/** The rules version that introduced the table. */
+export const NODES_SINCE = 2;
+/** The rules version from which dead, departed, benched and slowed nodes are granted no items. */
+const BARS_SINCE = 3;
 
-export interface NodeRow {
-  readonly node_id: string;
-  readonly roles: readonly string[];
-  /** GPU model, or null if the node has no GPU. */
-  readonly gpu_model: string | null;
-  readonly gpu_count: number;
-  readonly cpu_milli: number;
-  readonly memory_mib: number;
-  readonly datacenter: string | null;
-  readonly addresses: readonly string[];
-  /** The Quorate version that the node runs. */
-  readonly version: string | null;
-  /** The claim filter of the node's worker, or null if the node runs no worker. */
-  readonly worker: NodeWorker | null;
-  /** True if the node sends heartbeats. Such a node is declared dead when its heartbeats stop. */
-  readonly reports: boolean;
-  readonly state: NodeState;
-  /** Increases when the node refutes a report about itself. Events with a lower incarnation are ignored. */
-  readonly incarnation: number;
-  /** True if an operator has drained the node, so that it receives no new work. */
-  readonly is_drained: boolean;
-  readonly level: NodeLevel;
-  readonly registered_index: number;
-  /** Time of the last state change. */
-  readonly state_since: number;
-  /**
-   * Time at which the node was last declared dead, or null if never. A flapping node gets a longer timeout
-   * (`protocols/fleet/heartbeats.ts`).
-   */
-  readonly died_at: number | null;
-  /** Index of the entry that last changed the node. The node's history is read backwards from this entry. */
-  readonly entry_index: number;
-  /** Revision of the last change. */
-  readonly changed_index: number;
-  /** The end of the node's time on the bench (`work-queue/bench.ts`), or null if it is not benched. */
-  readonly benched_until: number | null;
-  /** The end of the node's pause after a failure, or null if it has none. A benched node has none. */
-  readonly slowed_until: number | null;
-}
+export const LIST_MAX = 16;
+const AMOUNT = COUNT.max(1_000_000_000);
+const TEXT = z.string().min(1).max(255);
+const WORKER = z.object({
+  queues: z.array(z.string()).describe('The queues that it claims from.'),
+  work_types: z.array(z.string()).nullable().describe('Its types of work; null: any.'),
+  capabilities: z.array(z.string()).describe('Labels that items of work can require.'),
+});
 
-export const NODES: TableDefinition<NodeRow> = {
+const COLUMNS = {
+  node_id: NODE_ID,
+  roles: z
+    .array(IDENTIFIER)
+    .max(LIST_MAX)
+    .describe('The roles of the node. Its operator chooses the names.')
+    .readonly(),
+  gpu_model: GPU_MODEL.nullable().describe('The model of its GPUs; null: it has none.'),
+  gpu_count: COUNT.max(1024).describe('The number of its GPUs.'),
+  cpu_milli: AMOUNT.describe('Its CPUs, in thousandths.'),
+  memory_mib: AMOUNT.describe('Its memory in MiB.'),
+  datacenter: IDENTIFIER.nullable().describe('The location.'),
+  addresses: z.array(TEXT).max(LIST_MAX).describe('Its addresses, best first.').readonly(),
+  version: TEXT.nullable().describe('Its version of Quorate.'),
+  worker: WORKER.readonly()
+    .nullable()
+    .describe('The work that it claims; null: it runs no worker.'),
+  reports: z.boolean().describe('It sends heartbeats. If they stop, the node counts as dead.'),
+  state: z
+    .enum(NODE_STATES)
+    .describe('The state in the log. `suspect`: it did not answer and may be dead.'),
+  incarnation: COUNT.describe('Rises when the node refutes a false report about it.'),
+  is_drained: z.boolean().describe('It gets no new work.'),
+  level: z
+    .enum(NODE_LEVELS)
+    .describe('Its load and health. Unless `normal`, it gets items last, and no jobs.'),
+  registered_index: INDEX.describe('The entry that first registered it.'),
+  state_since: timeWhen('its state last changed'),
+  died_at: TIME.nullable().describe('When it was last found dead; null: never.'),
+  entry_index: INDEX.describe('The entry that changed it last.'),
+  changed_index: CHANGED_INDEX,
+  benched_until: TIME.nullable().describe(
+    'It failed items that others completed, and gets no work until then; null: it is not benched.',
+  ),
+  slowed_until: TIME.nullable().describe(
+    'It fails item after item, and gets the next one no sooner; null: it does not have to wait.',
+  ),
+};
+export type NodeRow = RowOf<{ schema: z.ZodObject<typeof COLUMNS> }>;
+
+export const NODES = defineTable({
   name: 'nodes',
   key: (row) => row.node_id,
-  columns: [
-    'node_id',
-    'roles',
-    'gpu_model',
-    'gpu_count',
-    'cpu_milli',
-    'memory_mib',
-    'datacenter',
-    'addresses',
-    'version',
-    'worker',
-    'reports',
-    'state',
-    'incarnation',
-    'is_drained',
-    'level',
-    'registered_index',
-    'state_since',
-    'died_at',
-    'entry_index',
-    'changed_index',
-    'benched_until',
-    'slowed_until',
-  ],
-  since: 2,
-  later: { benched_until: { since: 3, before: null }, slowed_until: { since: 3, before: null } },
+  columns: COLUMNS,
+  since: NODES_SINCE,
+  later: {
+    benched_until: { since: BARS_SINCE, before: null },
+    slowed_until: { since: BARS_SINCE, before: null },
+  },
   indexes: {
     by_name: [],
     by_state: ['state', 'changed_index'],
@@ -103,7 +105,7 @@ export const NODES: TableDefinition<NodeRow> = {
     level: (row) => (row.state === 'alive' ? row.level : undefined),
     service: serviceOf,
   },
-  heavy: countedColumns(
+  heavy: countedColumns<NodeRow>(
     'node_id',
     'roles',
     'gpu_model',
@@ -112,7 +114,7 @@ export const NODES: TableDefinition<NodeRow> = {
     'version',
     'worker',
   ),
-};
+});
 
 /** The role under which a machine registers if it gets no gossip key. Its heartbeats decide in every mode. */
 export const NO_GOSSIP_ROLE = 'no-gossip';
@@ -146,7 +148,7 @@ export type Bar = (typeof BARS)[number];
 export function barOf(row: NodeRow | undefined, { rules }: Pick<Moment, 'rules'>): Bar | undefined {
   if (row === undefined) return undefined;
   if (row.is_drained) return 'drained';
-  return rules < 3 ? undefined : unfitnessOf(row);
+  return rules < BARS_SINCE ? undefined : unfitnessOf(row);
 }
 
 function unfitnessOf(row: NodeRow): Bar | undefined {

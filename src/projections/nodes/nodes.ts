@@ -10,9 +10,8 @@
  * ```
  */
 import { z } from 'zod';
-import { GPU_MODEL } from '../placement/gpu-power.ts';
-import { IDENTIFIER } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { IDENTIFIER, INDEX } from '../state-machine/fields.ts';
+import { type Refusal, type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -27,40 +26,36 @@ import {
 import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import { FLEET_CHANGES, noteFleetChange } from './fleet-changes.ts';
 import {
+  LIST_MAX,
   NO_GOSSIP_ROLE,
-  NODE_LEVELS,
   type NodeLevel,
   type NodeRow,
   NODES,
   NODES_MAX,
+  NODES_SINCE,
   type NodeState,
 } from './node-table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 
-const SINCE = 2;
 /** Maximum number of membership events in one entry. */
 const EVENTS_MAX = 1000;
-const LIST_MAX = 16;
-const AMOUNT = z.int().min(0).max(1_000_000_000);
-const TEXT = z.string().min(1).max(255);
-const NODE = z.object({ node_id: IDENTIFIER });
+const COLUMN = NODES.schema.shape;
+const NODE = NODES.schema.pick({ node_id: true });
 
 export const REGISTRATION = NODE.extend({
-  roles: z.array(IDENTIFIER).max(LIST_MAX).default([]),
-  gpu_model: GPU_MODEL.nullable().default(null),
-  gpu_count: z.int().min(0).max(1024).default(0),
-  cpu_milli: AMOUNT.default(0),
-  memory_mib: AMOUNT.default(0),
-  datacenter: IDENTIFIER.nullable().default(null),
-  addresses: z.array(TEXT).max(LIST_MAX).default([]),
-  version: TEXT.nullable().default(null),
+  roles: COLUMN.roles.unwrap().default([]),
+  gpu_model: COLUMN.gpu_model.default(null),
+  gpu_count: COLUMN.gpu_count.default(0),
+  cpu_milli: COLUMN.cpu_milli.default(0),
+  memory_mib: COLUMN.memory_mib.default(0),
+  datacenter: COLUMN.datacenter.default(null),
+  addresses: COLUMN.addresses.unwrap().default([]),
+  version: COLUMN.version.default(null),
   worker: CLAIM_FILTER.pick({ queues: true, work_types: true, capabilities: true })
     .nullable()
     .default(null)
     .describe('The work that the node claims; null: it runs no worker.'),
-  reports: z
-    .boolean()
-    .default(false)
-    .describe('The node sends heartbeats. If they stop, it counts as dead.'),
+  reports: COLUMN.reports.default(false),
 });
 type Registration = z.output<typeof REGISTRATION>;
 
@@ -80,12 +75,10 @@ const STATE_AFTER = {
 } as const satisfies Readonly<Record<string, NodeState>>;
 
 const EVENT = NODE.extend({
-  event: z.enum(Object.keys(STATE_AFTER) as (keyof typeof STATE_AFTER)[]),
-  incarnation: z
-    .int()
-    .min(0)
-    .default(0)
-    .describe('Rises when the node refutes a false report about it.'),
+  event: z
+    .enum(Object.keys(STATE_AFTER) as (keyof typeof STATE_AFTER)[])
+    .describe('The observed change.'),
+  incarnation: COLUMN.incarnation.default(0),
   source: z.enum(['swim', 'http']).describe('The protocol that observed the change.'),
   observers: z
     .array(IDENTIFIER)
@@ -100,34 +93,41 @@ const EVENT = NODE.extend({
 });
 export type MembershipEvent = z.output<typeof EVENT>;
 
-interface NodeFactFields {
-  readonly node_id: string;
-  /**
-   * Index of the previous entry that changed the node, or 0 if there is none. These links let the node's history be
-   * read without a search.
-   */
-  readonly before: number;
-}
+const CHANGE = {
+  node_id: COLUMN.node_id,
+  // These links let the history of a node be read without a search.
+  before: INDEX.describe('The previous entry that changed the node; 0: none.'),
+};
 
+const FACTS = {
+  node_registered: fact('A node registered with the description in the command.', CHANGE, {
+    shownToMachines: true,
+  }),
+  node_state_changed: fact('A node was found alive, came under suspicion, died or left.', {
+    ...CHANGE,
+    state: COLUMN.state,
+    incarnation: COLUMN.incarnation,
+  }),
+  node_drained: fact('A node was drained, and gets no new work.', CHANGE),
+  node_undrained: fact('A node is no longer drained.', CHANGE),
+  node_level_set: fact('The load or health of a node reached another level.', {
+    ...CHANGE,
+    level: COLUMN.level,
+  }),
+  node_forgotten: fact('A node that had died or left was deleted to make room.', NODE.shape),
+};
+type Facts = FactOf<typeof FACTS>;
+export type NodeForgotten = FactOf<typeof FACTS, 'node_forgotten'>;
 /** Facts about a node that remains in the table. */
-export type NodeFacts =
-  /** The node's description is in the command and is not repeated in the fact. */
-  | ({ readonly type: 'node_registered' } & NodeFactFields)
-  | ({
-      readonly type: 'node_state_changed';
-      readonly state: NodeState;
-      readonly incarnation: number;
-    } & NodeFactFields)
-  | ({ readonly type: 'node_drained' } & NodeFactFields)
-  | ({ readonly type: 'node_undrained' } & NodeFactFields)
-  | ({ readonly type: 'node_level_set'; readonly level: NodeLevel } & NodeFactFields);
+export type NodeFacts = Exclude<Facts, NodeForgotten>;
 
-export interface NodeForgotten {
-  readonly type: 'node_forgotten';
-  readonly node_id: string;
-}
-
-type Facts = NodeFacts | NodeForgotten;
+const REFUSALS = {
+  tooMany: {
+    code: 'backpressure',
+    detail: '%s was not registered: there are already %s nodes',
+    remedy: 'stop a node that is no longer needed',
+  },
+} satisfies Record<string, RefusalReason>;
 
 function register(ctx: RuleContext, { node_id }: Registration): Decision {
   const refusal = makeRoom(ctx, node_id);
@@ -146,14 +146,7 @@ function makeRoom(ctx: RuleContext, node_id: string): Refusal | undefined {
   if (nodes.has(node_id) || nodes.size < NODES_MAX) return undefined;
   const [gone] = [...nodes.select('by_state', ['left']), ...nodes.select('by_state', ['dead'])];
   if (gone === undefined)
-    return refuse(
-      'backpressure',
-      `${node_id} was not registered: there are already ${NODES_MAX} nodes`,
-      {
-        limit: NODES_MAX,
-        node_id,
-      },
-    );
+    return refuseFor(REFUSALS.tooMany, { limit: NODES_MAX, node_id }, node_id, NODES_MAX);
   ctx.emit<Facts>({ type: 'node_forgotten', node_id: gone.node_id });
   return undefined;
 }
@@ -254,7 +247,7 @@ const commands = {
   register_node: command({
     summary: 'Register a node, or update its description.',
     traffic: 'control',
-    since: SINCE,
+    since: NODES_SINCE,
     machines: { nameField: 'node_id', revise: withoutGossip },
     schema: REGISTRATION,
     changed: nodeChanged,
@@ -265,7 +258,7 @@ const commands = {
     role: 'operator',
     traffic: 'control',
     whenFull: 'accept',
-    since: SINCE,
+    since: NODES_SINCE,
     schema: NODE,
     changed: nodeChanged,
     decide: (ctx, { node_id }) => drain(ctx, node_id, 'node_drained'),
@@ -275,7 +268,7 @@ const commands = {
     role: 'operator',
     traffic: 'control',
     whenFull: 'accept',
-    since: SINCE,
+    since: NODES_SINCE,
     schema: NODE,
     changed: nodeChanged,
     decide: (ctx, { node_id }) => drain(ctx, node_id, 'node_undrained'),
@@ -284,8 +277,8 @@ const commands = {
     summary: 'Record that the load or health of a node reached another level.',
     origin: 'duty',
     traffic: 'control',
-    since: SINCE,
-    schema: NODE.extend({ level: z.enum(NODE_LEVELS) }),
+    since: NODES_SINCE,
+    schema: NODE.extend({ level: COLUMN.level }),
     decide: setLevel,
   }),
 };
@@ -327,8 +320,10 @@ export function createNodesProjection(onGone: OnGone): Projection {
     summary: 'Record that nodes joined, are suspected, died or left, as the leader observed.',
     origin: 'duty',
     traffic: 'control',
-    since: SINCE,
-    schema: z.object({ events: z.array(EVENT).min(1).max(EVENTS_MAX) }),
+    since: NODES_SINCE,
+    schema: z.object({
+      events: z.array(EVENT).min(1).max(EVENTS_MAX).describe('The events, in order.'),
+    }),
     decide: (ctx, { events }) => {
       for (const event of events) observe(ctx, event, onGone);
       return undefined;
@@ -339,6 +334,8 @@ export function createNodesProjection(onGone: OnGone): Projection {
     summary: 'The nodes of the fleet, with their resources and states.',
     tables: [NODES, FLEET_CHANGES],
     commands: { ...commands, node_membership_event },
+    refusals: REFUSALS,
+    facts: FACTS,
     folds,
   });
 }

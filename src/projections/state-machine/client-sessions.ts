@@ -16,11 +16,13 @@
  */
 import { z } from 'zod';
 import type { SessionKeyParts } from '../../base/session-key.ts';
-import { type Outcome, refuse } from './outcome.ts';
+import { type Outcome, type RefusalReason, refuse, refuseFor } from './outcome.ts';
 import { command, type Moment, type ReadonlyTables, type WritableTables } from './projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { COUNT, INDEX, timeWhen, TOKEN } from './fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { fact, type FactOf } from './facts.ts';
 
-const SINCE = 3;
+const CLIENT_SESSIONS_SINCE = 3;
 
 /** Limits on sessions and on slot rows. Above either limit, the least recently used session is evicted. */
 export const CLIENT_SESSIONS_MAX = 20_000;
@@ -35,48 +37,50 @@ const EVICTED_AT_ONCE = 8;
 /** Minimum interval between updates of `last_at`, so that most commands avoid an index update. */
 const TOUCH_MS = 10_000;
 
-interface ClientSessionRow {
-  /** The token of the entry that opened the session. */
-  readonly client: number;
-  /**
-   * Distinguishes the session from a session with the same token in an earlier group of the same name, or in a replaced
-   * cluster.
-   */
-  readonly nonce: number;
-  readonly actor: string;
-  /** One more than the highest slot that was used. */
-  readonly slots: number;
-  readonly last_at: number;
-}
-
-interface SlotRow {
-  readonly client: number;
-  readonly slot: number;
-  readonly seq: number;
-  readonly index: number;
-  readonly at: number;
-}
-
-export const CLIENT_SESSIONS: TableDefinition<ClientSessionRow> = {
+export const CLIENT_SESSIONS = defineTable({
   name: 'client_sessions',
   key: (row) => String(row.client),
-  columns: ['client', 'nonce', 'actor', 'slots', 'last_at'],
+  columns: {
+    client: TOKEN.describe('The token of the entry that opened the session.'),
+    // A token alone can recur in a later group of the same name, or in a replaced cluster.
+    nonce: COUNT.describe('A random number. Each key of the session repeats it.'),
+    actor: z.string().describe('The caller that opened the session.'),
+    slots: COUNT.describe('One more than the highest slot that was used.'),
+    last_at: timeWhen('the session was last used'),
+  },
   indexes: { by_use: ['last_at', 'client'] },
-  since: SINCE,
-};
+  since: CLIENT_SESSIONS_SINCE,
+});
+type ClientSessionRow = RowOf<typeof CLIENT_SESSIONS>;
 
-export const SLOTS: TableDefinition<SlotRow> = {
+export const SLOTS = defineTable({
   name: 'client_slots',
   key: slotKey,
-  columns: ['client', 'slot', 'seq', 'index', 'at'],
-  since: SINCE,
-};
+  columns: {
+    client: CLIENT_SESSIONS.schema.shape.client,
+    slot: COUNT.describe('The number of the slot.'),
+    seq: COUNT.describe('The sequence number of the newest command in the slot.'),
+    index: INDEX.describe('The entry that decided that command.'),
+    at: timeWhen('that command was decided'),
+  },
+  since: CLIENT_SESSIONS_SINCE,
+});
+type SlotRow = RowOf<typeof SLOTS>;
 
-function slotKey({ client, slot }: Pick<SlotRow, 'client' | 'slot'>): string {
+function slotKey({ client, slot }: Pick<SessionKeyParts, 'client' | 'slot'>): string {
   return `${client}/${slot}`;
 }
 
-const UNKNOWN_SESSION = refuse('idempotency-expired', 'the client session is not open', {
+export const CLIENT_SESSION_REFUSALS = {
+  unknownClient: {
+    code: 'idempotency-expired',
+    detail: 'the client session is not open',
+    remedy:
+      'check whether the command took effect, and continue in a new session (open_client_session)',
+  },
+} satisfies Record<string, RefusalReason>;
+
+const UNKNOWN_SESSION = refuseFor(CLIENT_SESSION_REFUSALS.unknownClient, {
   reason: 'unknown-session',
 });
 
@@ -164,19 +168,22 @@ export function oldestSlotIndex(tables: ReadonlyTables, since: number): number {
   return oldest;
 }
 
-export interface ClientSessionOpened extends Pick<ClientSessionRow, 'client' | 'nonce' | 'actor'> {
-  readonly type: 'client_session_opened';
-}
+export const CLIENT_SESSION_FACTS = {
+  client_session_opened: fact(
+    'A client opened a session.',
+    CLIENT_SESSIONS.schema.pick({ client: true, nonce: true, actor: true }).shape,
+    { shownToMachines: true },
+  ),
+};
+type ClientSessionOpened = FactOf<typeof CLIENT_SESSION_FACTS>;
 
 export const openClientSession = command({
   summary: 'Open a client session, whose commands need no row in the table of idempotency keys.',
   traffic: 'control',
-  since: SINCE,
+  since: CLIENT_SESSIONS_SINCE,
   machines: {},
   whenFull: 'refuse',
-  schema: z.object({
-    nonce: z.int().min(0).describe('A random number. Each key of the session repeats it.'),
-  }),
+  schema: CLIENT_SESSIONS.schema.pick({ nonce: true }),
   decide: (ctx, { nonce }) => {
     const { token: client, actor } = ctx;
     ctx.emit<ClientSessionOpened>({ type: 'client_session_opened', client, nonce, actor });

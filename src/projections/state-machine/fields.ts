@@ -15,6 +15,7 @@ export const TOKEN = COUNT.describe(
 /** A JSON object with user-defined fields. */
 export const OBJECT = z.record(z.string(), z.unknown());
 
+export const NODE_ID = IDENTIFIER.describe('The id of the node.');
 export const CHANGED_INDEX = INDEX.describe(
   'The entry of the last change, with the epoch as in a token; also the ETag.',
 );

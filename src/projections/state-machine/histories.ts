@@ -25,8 +25,10 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from './projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
 import { nextTokenOffset } from './token.ts';
+import { COUNT, INDEX, timeWhen } from './fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { fact, type FactOf } from './facts.ts';
 
 /** The rules version that introduced histories. */
 export const HISTORIES_SINCE = 2;
@@ -34,30 +36,27 @@ export const HISTORIES_SINCE = 2;
 const HISTORIES_MAX = 100;
 export const BEGIN_HISTORY = 'begin_history';
 
-export interface HistoryRow {
-  readonly history: string;
-  /** Id of the previous history. */
-  readonly former: string;
-  /** Index of the last entry that both histories share. */
-  readonly after: number;
-  /** Difference between the token and the index of an entry in this history. */
-  readonly token_offset: number;
-  readonly begun_at: number;
-}
+export const HISTORY_ID = z.string().regex(/^[A-Za-z0-9._:/-]{1,300}$/, 'an id of a history');
 
-export const HISTORIES: TableDefinition<HistoryRow> = {
+export const HISTORIES = defineTable({
   name: 'histories',
   since: HISTORIES_SINCE,
   key: (row) => row.history,
-  columns: ['history', 'former', 'after', 'token_offset', 'begun_at'],
+  columns: {
+    history: HISTORY_ID.describe('The id of the new history.'),
+    former: HISTORY_ID.describe('The id of the previous history.'),
+    after: INDEX.describe('The last entry that the new history shares with the former one.'),
+    token_offset: COUNT.describe('The token of an entry in this history, minus its index.'),
+    begun_at: timeWhen('the history began'),
+  },
   indexes: { by_offset: ['token_offset'] },
+});
+export type HistoryRow = RowOf<typeof HISTORIES>;
+
+const FACTS = {
+  history_begun: fact('The log resumed from an older copy.', HISTORIES.schema.shape),
 };
-
-export const HISTORY_ID = z.string().regex(/^[A-Za-z0-9._:/-]{1,300}$/, 'an id of a history');
-
-interface HistoryBegun extends HistoryRow {
-  readonly type: 'history_begun';
-}
+type HistoryBegun = FactOf<typeof FACTS>;
 
 /** Reports whether this entry begins a new history, which raises the tokens. */
 export function isNewHistory({ type }: Pick<Entry, 'type'>, { kind }: Outcome): boolean {
@@ -144,9 +143,9 @@ export function findHistoryDivergence(
 }
 
 const BEGIN = z.object({
-  history: HISTORY_ID.describe('The id of the new history.'),
+  history: HISTORIES.schema.shape.history,
   base: HISTORY_ID.describe('The id of the history that the log had at first.'),
-  after: z.int().min(0).describe('The last entry that the new history shares with the former one.'),
+  after: HISTORIES.schema.shape.after,
 });
 
 function begin(ctx: RuleContext, { history, base, after }: z.output<typeof BEGIN>): Decision {
@@ -186,6 +185,7 @@ export const histories = projection<HistoryBegun>({
       decide: begin,
     }),
   },
+  facts: FACTS,
   folds: {
     history_begun: (tables, { type: _type, ...row }) => {
       const kept = tables.of(HISTORIES);

@@ -22,31 +22,32 @@ import {
   type RuleContext,
   type WritableTables,
 } from './projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { timeWhen } from './fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { fact, type FactOf } from './facts.ts';
 
 /**
  * The fraction by which log time runs fast or slow to converge on the wall clock. Outcomes depend on this value, so
  * changing it requires a new rules version.
  */
 export const SLEW = 0.1;
-const SINCE = 2;
+const CLOCK_SINCE = 2;
 /** Largest clock error, in milliseconds, that does not trigger a correction entry. */
 const ERROR_MS_MAX = 1_000;
 
-interface ClockRow {
-  readonly name: 'clock';
-  /** Milliseconds by which the wall clock was ahead of log time. Negative if it was behind. */
-  readonly ahead: number;
-  /** Log time of the correction. */
-  readonly at: number;
-}
-
-export const CLOCK: TableDefinition<ClockRow> = {
+export const CLOCK = defineTable({
   name: 'clock',
   key: (row) => row.name,
-  columns: ['name', 'ahead', 'at'],
-  since: SINCE,
-};
+  columns: {
+    name: z.literal('clock').describe('The key of the only row.'),
+    ahead: z
+      .int()
+      .describe('Milliseconds by which the wall clock was ahead of log time; negative: behind.'),
+    at: timeWhen('the correction was logged'),
+  },
+  since: CLOCK_SINCE,
+});
+type ClockRow = RowOf<typeof CLOCK>;
 
 /** The input of `realTime`. A RuleContext satisfies this interface. */
 export interface RealTimeInput {
@@ -73,22 +74,24 @@ export function clockCorrection(
   wall: number,
 ): { readonly ahead: number } | undefined {
   const error = Math.abs(wall - realTime(asked));
-  if (asked.rules < SINCE || error <= ERROR_MS_MAX) return undefined;
+  if (asked.rules < CLOCK_SINCE || error <= ERROR_MS_MAX) return undefined;
   return { ahead: Math.round(wall - asked.at) };
 }
 
-export interface ClockCorrected {
-  readonly type: 'clock_corrected';
-  readonly ahead: number;
-}
+const CORRECTION = CLOCK.schema.pick({ ahead: true });
+
+export const CLOCK_FACTS = {
+  clock_corrected: fact('The offset of the wall clock from log time changed.', CORRECTION.shape),
+};
+type ClockCorrected = FactOf<typeof CLOCK_FACTS>;
 
 export const correctClock = command({
   summary: 'Record how far the wall clock is ahead of log time, after it jumped.',
   origin: 'duty',
   role: 'admin',
   traffic: 'control',
-  since: SINCE,
-  schema: z.object({ ahead: z.int() }),
+  since: CLOCK_SINCE,
+  schema: CORRECTION,
   decide: (ctx, { ahead }) => {
     ctx.emit<ClockCorrected>({ type: 'clock_corrected', ahead });
     return undefined;

@@ -21,7 +21,7 @@
  * audited at any later time.
  */
 import { z } from 'zod';
-import { type Fact, refuse } from './outcome.ts';
+import { refuse } from './outcome.ts';
 import {
   command,
   type Fold,
@@ -30,50 +30,54 @@ import {
   type Projection,
   type ReadonlyTables,
 } from './projection.ts';
-import { catchUp, CLOCK, type ClockCorrected, correctClock, foldCorrection } from './real-time.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { catchUp, CLOCK, CLOCK_FACTS, correctClock, foldCorrection } from './real-time.ts';
+import { INDEX } from './fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { fact, type FactOf } from './facts.ts';
 
 /** The newest rules version that this build supports. `docs/upgrading.md` lists the changes in each version. */
 export const RULES_VERSION = 3;
 /** Number of the newest agreed roots that the table retains. Older roots remain in the log. */
 const STATE_ROOTS_MAX = 1000;
 
-export interface RulesRow {
-  readonly name: 'rules';
-  readonly version: number;
-  readonly raised_index: number;
-  /**
-   * The build that raised the version, or null if it was not recorded. A node that does not support the version needs
-   * at least this build.
-   */
-  readonly build: string | null;
-}
+const HASH = z.string().regex(/^[0-9a-f]{64}$/);
+const VERSION = z.int().min(2).describe('The rules version that decides the following entries.');
 
-export interface StateRootRow {
-  readonly at_index: number;
-  readonly digest: string;
-  readonly roots: Readonly<Record<string, string>>;
-  readonly rules: number;
-}
-
-export const RULES: TableDefinition<RulesRow> = {
+export const RULES = defineTable({
   name: 'rules',
   key: (row) => row.name,
-  columns: ['name', 'version', 'raised_index', 'build'],
+  columns: {
+    name: z.literal('rules').describe('The key of the only row.'),
+    version: VERSION,
+    raised_index: INDEX.describe('The entry that put the version in force.'),
+    build: z.string().nullable().describe('The build that raised the version; null: not recorded.'),
+  },
   later: { build: { since: 2, before: null } },
-};
+});
+export type RulesRow = RowOf<typeof RULES>;
 
-export const STATE_ROOTS: TableDefinition<StateRootRow> = {
+export const STATE_ROOTS = defineTable({
   name: 'state_roots',
   key: (row) => String(row.at_index),
-  columns: ['at_index', 'digest', 'roots', 'rules'],
+  columns: {
+    at_index: INDEX.describe('The last entry that the state includes.'),
+    digest: HASH.describe('The digest of the state.'),
+    roots: z.record(z.string(), HASH).describe('The hash of each table, by name.'),
+    rules: z.int().min(1).describe('The rules version in force.'),
+  },
   indexes: { by_index: ['at_index'] },
-};
+});
+export type StateRootRow = RowOf<typeof STATE_ROOTS>;
 
-type Facts =
-  | ClockCorrected
-  | { readonly type: 'rules_version_raised'; readonly version: number }
-  | ({ readonly type: 'state_root_agreed' } & StateRootRow);
+const FACTS = {
+  ...CLOCK_FACTS,
+  rules_version_raised: fact('The next rules version came into force.', { version: VERSION }),
+  state_root_agreed: fact(
+    'The leader recorded the hashes of a snapshot.',
+    STATE_ROOTS.schema.shape,
+  ),
+};
+type Facts = FactOf<typeof FACTS>;
 
 /**
  * Reads the build from the command. The fact cannot include it, because the first release must compute the same
@@ -89,8 +93,6 @@ export function rulesInForce(tables: ReadonlyTables): number {
   return tables.of(RULES).get('rules')?.version ?? 1;
 }
 
-const HASH = z.string().regex(/^[0-9a-f]{64}$/);
-const INDEX = z.int().min(0);
 const MEMBERS = z.array(
   z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) }),
 );
@@ -127,7 +129,7 @@ export const rules = projection<Facts>({
       origin: 'engine',
       role: 'admin',
       traffic: 'control',
-      schema: z.object({ version: z.int().min(2), build: z.string().optional() }),
+      schema: z.object({ version: VERSION, build: z.string().optional() }),
       decide: (ctx, { version }) => {
         if (version !== ctx.rules + 1)
           return refuse('conflict', `rules version ${ctx.rules} is in force`, {
@@ -142,12 +144,7 @@ export const rules = projection<Facts>({
       origin: 'engine',
       role: 'admin',
       traffic: 'control',
-      schema: z.object({
-        at_index: INDEX,
-        digest: HASH,
-        roots: z.record(z.string(), HASH),
-        rules: z.int().min(1),
-      }),
+      schema: STATE_ROOTS.schema,
       decide: (ctx, root) => {
         if (root.at_index >= ctx.index)
           return refuse('conflict', 'a state root speaks of the past', { index: ctx.index });
@@ -156,6 +153,7 @@ export const rules = projection<Facts>({
       },
     }),
   },
+  facts: FACTS,
   folds: {
     clock_corrected: foldCorrection,
     rules_version_raised: (tables, { version }, moment) =>
@@ -172,7 +170,7 @@ export const rules = projection<Facts>({
   },
 });
 
-type Raised = Fact & { readonly version: number };
+type Raised = FactOf<typeof FACTS, 'rules_version_raised'>;
 
 /**
  * Returns the fold for a fact type. The fold of `rules_version_raised` also runs the migrations of every projection

@@ -20,8 +20,9 @@
 import { z } from 'zod';
 import type { Command, Entry, DedupKey } from '../../log/format/command.ts';
 import {
+  CLIENT_SESSION_FACTS,
+  CLIENT_SESSION_REFUSALS,
   CLIENT_SESSIONS,
-  type ClientSessionOpened,
   foldClientSession,
   oldestSlotIndex,
   openClientSession,
@@ -29,7 +30,7 @@ import {
   rememberSlot,
   SLOTS,
 } from './client-sessions.ts';
-import { type Outcome, refuse } from './outcome.ts';
+import { type Outcome, type RefusalReason, refuse, refuseFor } from './outcome.ts';
 import {
   command,
   type Due,
@@ -40,7 +41,9 @@ import {
   type WritableTables,
 } from './projection.ts';
 import { realTime } from './real-time.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { COUNT, INDEX, timeWhen } from './fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { fact, type FactOf } from './facts.ts';
 
 export const KEY_WINDOW_MS = 10 * 60 * 1000;
 export const KEYS_MAX = 100_000;
@@ -51,46 +54,45 @@ const SESSIONS_CLOSED_MAX = 32;
 /** A duty closes sessions that have been idle for this long. */
 export const SESSION_IDLE_MS = 60 * 60 * 1000;
 
-export interface KeyRow {
-  readonly id: string;
-  readonly index: number;
-  readonly print: string;
-  readonly at: number;
-}
+const SESSION = z.int().min(1).describe('The token of the entry that opened the session.');
+const ACTOR = CLIENT_SESSIONS.schema.shape.actor;
 
-export interface SessionRow {
-  readonly session: number;
-  readonly actor: string;
-  readonly last_seq: number;
-  readonly last_at: number;
-}
-
-interface SequenceRow {
-  readonly session: number;
-  readonly seq: number;
-  readonly index: number;
-}
-
-export const KEYS: TableDefinition<KeyRow> = {
+export const KEYS = defineTable({
   name: 'keys',
   key: (row) => row.id,
-  columns: ['id', 'index', 'print', 'at'],
+  columns: {
+    id: z.string().describe('The actor and the key, with a NUL between them.'),
+    index: INDEX.describe('The entry that decided the command.'),
+    print: z.string().describe('The fingerprint of the request.'),
+    at: timeWhen('the command was decided'),
+  },
   indexes: { by_age: ['at', 'index'] },
-};
+});
+export type KeyRow = RowOf<typeof KEYS>;
 
-export const SESSIONS: TableDefinition<SessionRow> = {
+export const SESSIONS = defineTable({
   name: 'sessions',
   key: (row) => String(row.session),
-  columns: ['session', 'actor', 'last_seq', 'last_at'],
+  columns: {
+    session: SESSION,
+    actor: ACTOR,
+    last_seq: COUNT.describe('The newest sequence number; 0: none.'),
+    last_at: timeWhen('the session was last used'),
+  },
   indexes: { by_use: ['last_at'] },
-};
+});
 
-export const SEQUENCES: TableDefinition<SequenceRow> = {
+export const SEQUENCES = defineTable({
   name: 'session_sequences',
   key: (row) => `${row.session}/${row.seq}`,
-  columns: ['session', 'seq', 'index'],
+  columns: {
+    session: SESSION,
+    seq: COUNT.describe('The sequence number of the command.'),
+    index: INDEX.describe('The entry that decided the command.'),
+  },
   indexes: { by_session: ['session', 'seq'] },
-};
+});
+type SequenceRow = RowOf<typeof SEQUENCES>;
 
 /**
  * Refusal codes for which the key is not stored. The first three invite a retry with the same key, which must then be
@@ -128,11 +130,42 @@ function recogniseMark(
   return recogniseKey(tables, withKeyId(once, actor), moment);
 }
 
-const KEYS_FULL = 'too many idempotency keys in the window';
+export const SESSION_REFUSALS = {
+  keysFull: {
+    code: 'backpressure',
+    detail: 'too many idempotency keys in the window',
+    remedy: 'wait until older keys expire, or use a session',
+  },
+  tooMany: {
+    code: 'backpressure',
+    detail: 'too many open sessions',
+    remedy: 'close some with close_session',
+  },
+  notOpen: {
+    code: 'idempotency-expired',
+    detail: 'no such session of yours is open',
+    remedy: 'open a new one with open_session',
+  },
+  notFound: {
+    code: 'not-found',
+    detail: 'no such session of yours',
+    remedy: 'open a new one with open_session',
+  },
+  behind: {
+    code: 'idempotency-expired',
+    detail: 'the sequence number is behind the window',
+    remedy: 'check whether the command took effect, and continue with a higher seq',
+  },
+  outcomeTrimmed: {
+    code: 'idempotency-expired',
+    detail: 'the command was applied as entry %s, but this node no longer has its outcome',
+    remedy: 'do not repeat it; read the current state instead',
+  },
+} satisfies Record<string, RefusalReason>;
 
 /** Reports whether a command was refused only because the key table is full. */
 export function isKeysFull(outcome: Outcome): boolean {
-  return outcome.kind === 'refused' && outcome.detail === KEYS_FULL;
+  return outcome.kind === 'refused' && outcome.detail === SESSION_REFUSALS.keysFull.detail;
 }
 
 /** Returns the row id of a key. Keys are scoped by actor, so that two clients never share a key by accident. */
@@ -160,7 +193,7 @@ function recogniseKey(
       window_seconds: KEY_WINDOW_MS / 1000,
     });
   return isFullOfLiveKeys(tables, moment)
-    ? refuse('backpressure', KEYS_FULL, { limit: KEYS_MAX })
+    ? refuseFor(SESSION_REFUSALS.keysFull, { limit: KEYS_MAX })
     : undefined;
 }
 
@@ -195,15 +228,14 @@ function recogniseSequence(
   actor: string,
 ): Outcome | undefined {
   const row = tables.of(SESSIONS).get(String(session));
-  if (row?.actor !== actor)
-    return refuse('idempotency-expired', 'no such session of yours is open', { session });
+  if (row?.actor !== actor) return refuseFor(SESSION_REFUSALS.notOpen, { session });
   return seq > row.last_seq ? undefined : storedSequenceOutcome(tables, { session, seq });
 }
 
 function storedSequenceOutcome(tables: ReadonlyTables, { session, seq }: SequenceMark): Outcome {
   const known = tables.of(SEQUENCES).get(`${session}/${seq}`);
   return known === undefined
-    ? refuse('idempotency-expired', 'the sequence number is behind the window', { session, seq })
+    ? refuseFor(SESSION_REFUSALS.behind, { session, seq })
     : { kind: 'replayed', of: known.index };
 }
 
@@ -267,10 +299,14 @@ function forgetSequences(tables: WritableTables, session: number, upTo: number):
   for (const row of behind) sequences.remove(`${session}/${row.seq}`);
 }
 
-type Facts =
-  | ClientSessionOpened
-  | { readonly type: 'session_opened'; readonly session: number; readonly actor: string }
-  | { readonly type: 'session_closed'; readonly session: number };
+const FACTS = {
+  ...CLIENT_SESSION_FACTS,
+  session_opened: fact('A caller opened a session.', { session: SESSION, actor: ACTOR }),
+  session_closed: fact('A session was closed by its caller, or because it was idle.', {
+    session: SESSION,
+  }),
+};
+type Facts = FactOf<typeof FACTS>;
 
 function due(tables: ReadonlyTables, moment: Moment): Due {
   const [idlest] = tables.of(SESSIONS).select('by_use', []);
@@ -306,6 +342,7 @@ export const sessions = projection<Facts>({
   summary: 'Idempotency keys and client sessions, by which a repeated command is applied once.',
   tables: [KEYS, SESSIONS, SEQUENCES, CLIENT_SESSIONS, SLOTS],
   held,
+  refusals: { ...SESSION_REFUSALS, ...CLIENT_SESSION_REFUSALS },
   commands: {
     open_client_session: openClientSession,
     open_session: command({
@@ -315,7 +352,7 @@ export const sessions = projection<Facts>({
       schema: z.object({}),
       decide: (ctx) => {
         if (ctx.tables.of(SESSIONS).size >= SESSIONS_MAX)
-          return refuse('backpressure', 'too many open sessions', { limit: SESSIONS_MAX });
+          return refuseFor(SESSION_REFUSALS.tooMany, { limit: SESSIONS_MAX });
         const { token: session, actor } = ctx;
         ctx.emit<Facts>({ type: 'session_opened', session, actor });
         return undefined;
@@ -325,11 +362,10 @@ export const sessions = projection<Facts>({
       summary: 'Close a session of the caller.',
       traffic: 'control',
       whenFull: 'accept',
-      schema: z.object({ session: z.int().min(1) }),
+      schema: z.object({ session: SESSION }),
       decide: (ctx, { session }) => {
         const row = ctx.tables.of(SESSIONS).get(String(session));
-        if (row?.actor !== ctx.actor)
-          return refuse('not-found', 'no such session of yours', { session });
+        if (row?.actor !== ctx.actor) return refuseFor(SESSION_REFUSALS.notFound, { session });
         ctx.emit<Facts>({ type: 'session_closed', session });
         return undefined;
       },
@@ -338,7 +374,9 @@ export const sessions = projection<Facts>({
       summary: 'Close sessions that were unused for an hour.',
       origin: 'duty',
       traffic: 'control',
-      schema: z.object({ sessions: z.array(z.int().min(1)).max(SESSIONS_CLOSED_MAX) }),
+      schema: z.object({
+        sessions: z.array(SESSION).max(SESSIONS_CLOSED_MAX).describe('The idle sessions.'),
+      }),
       decide: (ctx, { sessions: idle }) => {
         for (const session of idle) {
           const row = ctx.tables.of(SESSIONS).get(String(session));
@@ -349,6 +387,7 @@ export const sessions = projection<Facts>({
       },
     }),
   },
+  facts: FACTS,
   folds: {
     client_session_opened: foldClientSession,
     session_opened: (tables, { session, actor }, moment) =>

@@ -13,7 +13,7 @@
 import { type Entry, packOnHotPath, packr } from '../../log/format/command.ts';
 import type { Fact, Outcome } from './outcome.ts';
 
-const SINCE = 2;
+const SHORT_OUTCOMES_SINCE = 2;
 
 /**
  * The field that each fact type repeats from its command. The encoding of outcomes depends on this map, so an addition
@@ -26,7 +26,7 @@ const REPEATED: Readonly<Record<string, string>> = {
 };
 
 export function encodeOutcome(outcome: Outcome, rules: number): Buffer {
-  const stored = rules < SINCE ? outcome : withoutRepeated(outcome);
+  const stored = rules < SHORT_OUTCOMES_SINCE ? outcome : withoutRepeated(outcome);
   return packOnHotPath(stored);
 }
 

@@ -9,12 +9,20 @@
  * Pending events are stored as rows instead of log positions, because the leader may not have the entries. Retention
  * may have trimmed them, or the node may have started from a snapshot. Rows are part of every snapshot and backup.
  */
+import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import { realTime } from '../state-machine/real-time.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import type { EventType, Format, WebhookEvent } from './events.ts';
+import {
+  EVENT_TYPES,
+  type EventType,
+  FORMATS,
+  WEBHOOK_EVENT,
+  type WebhookEvent,
+} from './events.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
+import { COUNT, IDENTIFIER, INDEX, TIME } from '../state-machine/fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 
 export const WEBHOOKS_MAX = 32;
 /**
@@ -23,73 +31,52 @@ export const WEBHOOKS_MAX = 32;
  */
 export const OUTBOX_MAX = 50_000;
 
-export interface WebhookRow {
-  readonly id: string;
-  /**
-   * The scheme, host and port of the URL. The rest is not stored in clear text, because it often contains a credential.
-   */
-  readonly origin: string;
-  /** The full URL and the secrets, encrypted by `protocols/webhooks/keyring.ts`. */
-  readonly sealed: string;
-  readonly events: readonly EventType[];
-  readonly format: Format;
-  /** The sequence number of the newest event. */
-  readonly queued: number;
-  /** The sequence number of the last event that was delivered, skipped or dropped. */
-  readonly cursor: number;
-  readonly delivered: number;
-  readonly skipped: number;
-  readonly dropped: number;
-  readonly delivered_at: number | null;
-  /** The error of the last failed attempt to deliver the next event, or null if there is none. */
-  readonly error: string | null;
-  readonly failing_since: number | null;
-  /** Distinguishes this webhook from a deleted one with the same id. */
-  readonly incarnation: number;
-  /** Updated by operator commands only, not by deliveries. */
-  readonly changed_index: number;
-}
+const SUBSCRIPTIONS: z.ZodType<readonly EventType[]> = z.array(z.enum(EVENT_TYPES));
 
-export const WEBHOOKS: TableDefinition<WebhookRow> = {
+export const WEBHOOKS = defineTable({
   name: 'webhooks',
   key: (row) => row.id,
-  columns: [
-    'id',
-    'origin',
-    'sealed',
-    'events',
-    'format',
-    'queued',
-    'cursor',
-    'delivered',
-    'skipped',
-    'dropped',
-    'delivered_at',
-    'error',
-    'failing_since',
-    'incarnation',
-    'changed_index',
-  ],
+  columns: {
+    id: IDENTIFIER.describe('The name of the webhook.'),
+    // The rest of a URL often contains a credential, so `protocols/webhooks/keyring.ts` encrypts it.
+    origin: z.string().describe('Scheme, host and port of its URL.'),
+    sealed: z.string().describe('The URL and the secrets, encrypted.'),
+    events: SUBSCRIPTIONS.describe('The types of events that it gets.'),
+    format: z
+      .enum(FORMATS)
+      .describe('`generic`: the event as JSON. `slack`: a message for an incoming webhook.'),
+    queued: COUNT.describe('The sequence number of the newest event.'),
+    cursor: COUNT.describe('Events up to this sequence number were delivered, skipped or dropped.'),
+    delivered: COUNT.describe('Events that the receiver took.'),
+    skipped: COUNT.describe('Events that an operator gave up.'),
+    dropped: COUNT.describe('Events that were lost because too many waited.'),
+    delivered_at: TIME.nullable().describe('The time of the last delivery.'),
+    error: z.string().nullable().describe('Why the next event is not delivered yet.'),
+    failing_since: TIME.nullable().describe(
+      'The time of the first failure since the last delivery.',
+    ),
+    incarnation: COUNT.describe('Distinguishes the webhook from a deleted one of its name.'),
+    changed_index: INDEX.describe('The ETag. Commands of operators change it; deliveries do not.'),
+  },
   since: 2,
   indexes: { by_id: [] },
-};
+});
+export type WebhookRow = RowOf<typeof WEBHOOKS>;
 
-export interface OutboxRow {
-  readonly id: string;
-  readonly sequence: number;
-  readonly event: WebhookEvent;
-  /** The index of the entry that caused the event. `at` is that entry's wall-clock time. */
-  readonly index: number;
-  readonly at: number;
-}
-
-export const OUTBOX: TableDefinition<OutboxRow> = {
+export const OUTBOX = defineTable({
   name: 'webhook_outbox',
   key: (row) => keyOf(row.id, row.sequence),
-  columns: ['id', 'sequence', 'event', 'index', 'at'],
+  columns: {
+    id: WEBHOOKS.schema.shape.id,
+    sequence: COUNT.describe('Its number among the events of this webhook.'),
+    event: WEBHOOK_EVENT.describe('The event to deliver.'),
+    index: INDEX.describe('The entry that caused it.'),
+    at: TIME.describe('The wall-clock time of that entry.'),
+  },
   since: 2,
-  heavy: countedColumns('id', 'event'),
-};
+  heavy: countedColumns<{ id: string; event: WebhookEvent }>('id', 'event'),
+});
+export type OutboxRow = RowOf<typeof OUTBOX>;
 
 function keyOf(id: string, sequence: number): string {
   return `${id}/${sequence}`;

@@ -6,8 +6,7 @@
  * (`api/endpoint/proposal.ts`).
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/fields.ts';
-import { refuse } from '../state-machine/outcome.ts';
+import { type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -17,7 +16,7 @@ import {
   type RuleContext,
   type WritableTables,
 } from '../state-machine/projection.ts';
-import { EVENT_TYPES, EVENT_TYPES_2, type EventData, FORMATS } from './events.ts';
+import { EVENT_DATA, EVENT_TYPES, EVENT_TYPES_2 } from './events.ts';
 import {
   announce,
   enqueue,
@@ -28,11 +27,13 @@ import {
   WEBHOOKS_MAX,
   OUTBOX,
 } from './outbox.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 
 export const PUT_WEBHOOK = 'put_webhook';
 const URL_LENGTH_MAX = 2048;
 
-const NAMED = z.strictObject({ id: IDENTIFIER.describe('The name of the webhook.') });
+const COLUMN = WEBHOOKS.schema.shape;
+const NAMED = z.strictObject({ id: COLUMN.id });
 
 export const NEW_WEBHOOK = NAMED.extend({
   url: z
@@ -45,10 +46,7 @@ export const NEW_WEBHOOK = NAMED.extend({
     .max(EVENT_TYPES.length)
     .default([...EVENT_TYPES])
     .describe('The types of events to send.'),
-  format: z
-    .enum(FORMATS)
-    .default('generic')
-    .describe('`generic`: the event as JSON. `slack`: a message for an incoming webhook.'),
+  format: COLUMN.format.default('generic'),
   secret: z
     .string()
     .default('')
@@ -76,7 +74,7 @@ const NEW_WEBHOOK_2 = NEW_WEBHOOK.extend({
 
 const SEQUENCE = z.int().min(1).describe('The sequence number of an event of this webhook.');
 const ATTEMPT = NAMED.extend({
-  incarnation: z.int().min(0).describe('Tells the webhook from a deleted one of its name.'),
+  incarnation: COLUMN.incarnation,
   sequence: SEQUENCE,
   error: z
     .string()
@@ -85,17 +83,39 @@ const ATTEMPT = NAMED.extend({
     .describe('Why the attempt failed; null: the receiver took the event.'),
 });
 
-export type Facts =
-  /** The fold reads the webhook's fields from the command. */
-  | { readonly type: 'webhook_put'; readonly id: string }
-  | { readonly type: 'webhook_deleted'; readonly id: string }
-  | { readonly type: 'webhook_tested'; readonly id: string }
-  | { readonly type: 'webhook_resealed'; readonly id: string }
-  | { readonly type: 'webhook_delivered'; readonly id: string; readonly sequence: number }
-  | { readonly type: 'webhook_failed'; readonly id: string; readonly error: string }
-  | { readonly type: 'webhook_events_skipped'; readonly id: string; readonly through: number }
-  | { readonly type: 'leader_changed'; readonly leader_id: string }
-  | ({ readonly type: 'divergence_reported' } & EventData['divergence']);
+const SKIP = NAMED.extend({ through: SEQUENCE.describe('The last event to give up.') });
+const DIVERGENCE = EVENT_DATA.divergence.extend({
+  verdict: z
+    .enum(['right', 'wrong', 'unknown'])
+    .describe('Whether a majority agrees with `node_id`.'),
+});
+
+const FACTS = {
+  webhook_put: fact('A webhook was created or replaced, as the command describes it.', NAMED.shape),
+  webhook_deleted: fact('A webhook and its waiting events were deleted.', NAMED.shape),
+  webhook_tested: fact('A test event was queued for a webhook.', NAMED.shape),
+  webhook_resealed: fact('The secrets of a webhook were encrypted with a new key.', NAMED.shape),
+  webhook_delivered: fact('The receiver took an event.', { id: COLUMN.id, sequence: SEQUENCE }),
+  webhook_failed: fact('The delivery of an event failed.', {
+    id: COLUMN.id,
+    error: z.string().describe('Why the attempt failed.'),
+  }),
+  webhook_events_skipped: fact('An operator gave up waiting events.', SKIP.shape),
+  leader_changed: fact('A leader began its term while a webhook subscribed to that event.', {
+    leader_id: EVENT_DATA.leader_changed.shape.leader_id,
+  }),
+  divergence_reported: fact('Two nodes decided an entry differently.', DIVERGENCE.shape),
+};
+export type Facts = FactOf<typeof FACTS>;
+
+const REFUSALS = {
+  tooMany: { code: 'conflict', detail: 'there are %s webhooks; delete one first', remedy: null },
+  notQueued: {
+    code: 'conflict',
+    detail: 'the newest event of %s has the number %s',
+    remedy: 'send at most this number as through',
+  },
+} satisfies Record<string, RefusalReason>;
 
 type Named = z.output<typeof NAMED>;
 
@@ -106,9 +126,7 @@ function emitFact(ctx: RuleContext, fact: Facts): undefined {
 function put(ctx: RuleContext, { id }: Named): Decision {
   const table = ctx.tables.of(WEBHOOKS);
   if (table.size >= WEBHOOKS_MAX && !table.has(id))
-    return refuse('conflict', `there are ${WEBHOOKS_MAX} webhooks; delete one first`, {
-      limit: WEBHOOKS_MAX,
-    });
+    return refuseFor(REFUSALS.tooMany, { limit: WEBHOOKS_MAX }, WEBHOOKS_MAX);
   return emitFact(ctx, { type: 'webhook_put', id });
 }
 
@@ -128,10 +146,9 @@ function withWebhook<Data extends Named>(
 function skip(
   ctx: RuleContext,
   { id, cursor, queued }: WebhookRow,
-  { through }: Named & { readonly through: number },
+  { through }: z.output<typeof SKIP>,
 ): Decision {
-  if (through > queued)
-    return refuse('conflict', `the newest event of ${id} has the number ${queued}`, { queued });
+  if (through > queued) return refuseFor(REFUSALS.notQueued, { queued }, id, queued);
   return through > cursor
     ? emitFact(ctx, { type: 'webhook_events_skipped', id, through })
     : undefined;
@@ -193,7 +210,7 @@ const commands = {
     whenFull: 'accept',
     summary: 'Give up the waiting events of a webhook, up to a sequence number.',
     role: 'operator',
-    schema: NAMED.extend({ through: SEQUENCE.describe('The last event to give up.') }),
+    schema: SKIP,
     changed,
     decide: withWebhook(skip),
   }),
@@ -206,22 +223,14 @@ const commands = {
   reseal_webhook: command({
     ...DUTY,
     summary: 'Store the URL and the secrets of a webhook under the current key.',
-    schema: NAMED.extend({ sealed: z.string().describe('The URL and the secrets, encrypted.') }),
+    schema: NAMED.extend({ sealed: COLUMN.sealed }),
     changed,
     decide: withWebhook((ctx, { id }) => emitFact(ctx, { type: 'webhook_resealed', id })),
   }),
   report_divergence: command({
     ...DUTY,
     summary: 'Tell webhooks that two nodes decided an entry differently.',
-    schema: z.object({
-      group: z.string().describe('The group of the entry.'),
-      entry: z.int().min(0).describe('The index of the entry.'),
-      node_id: IDENTIFIER.describe('The node that found the difference.'),
-      other: IDENTIFIER.describe('The node that it differs from.'),
-      verdict: z
-        .enum(['right', 'wrong', 'unknown'])
-        .describe('Whether a majority agrees with `node_id`.'),
-    }),
+    schema: DIVERGENCE,
     decide: (ctx, found) => emitFact(ctx, { type: 'divergence_reported', ...found }),
   }),
 };
@@ -279,5 +288,7 @@ export const webhooks = projection<Facts>({
   summary: 'Receivers of events over HTTP, and the events that wait for them.',
   tables: [WEBHOOKS, OUTBOX],
   commands,
+  refusals: REFUSALS,
+  facts: FACTS,
   folds,
 });

@@ -13,8 +13,11 @@
  * reports are the source for load, for the death of individual processes and for graceful shutdowns.
  */
 import type { Milliseconds } from '../../base/time.ts';
-import type { NodeLevel, NodeRow } from '../../projections/nodes/node-table.ts';
-import { NO_GOSSIP_ROLE } from '../../projections/work-queue/machine-tokens.ts';
+import {
+  NO_GOSSIP_ROLE,
+  type NodeLevel,
+  type NodeRow,
+} from '../../projections/nodes/node-table.ts';
 import type { FailureDetector, Assessment } from './failure-detector.ts';
 import { type Heartbeats, type HeartbeatsOptions, isFlapping } from './heartbeats.ts';
 import { SuspicionLimit } from './suspicion-limit.ts';

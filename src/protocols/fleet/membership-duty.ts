@@ -19,6 +19,8 @@ import type { FailureDetector } from './failure-detector.ts';
 
 /** The maximum number of node events per entry. Remaining events are proposed in the next run. */
 export const EVENTS_MAX = 1000;
+/** The rules version from which the leader logs every suspicion that the detector reports. */
+const SUSPICIONS_SINCE = 3;
 /** The maximum number of level changes per run. Each change is a separate entry. */
 const LEVELS_MAX = 100;
 
@@ -79,7 +81,7 @@ export class MembershipDuty {
   /** Returns the new suspicions and their refutations. The detector bounds their number. */
   #suspicions(rows: readonly NodeRow[]): readonly Event[] {
     const { group, detector } = this.#options;
-    if (rulesInForce(group.machine.tables) < 3) return [];
+    if (rulesInForce(group.machine.tables) < SUSPICIONS_SINCE) return [];
     return rows
       .filter(({ state }) => state === 'alive')
       .flatMap((row) =>

@@ -23,8 +23,8 @@ import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Traffic } from '../../log/format/traffic.ts';
 import { isUnknownSession } from '../../projections/state-machine/client-sessions.ts';
 import type { StateMachine } from '../../projections/state-machine/state-machine.ts';
-import { type Outcome, refuse, type Replayed } from '../../projections/state-machine/outcome.ts';
-import { isKeysFull } from '../../projections/state-machine/sessions.ts';
+import { type Outcome, refuseFor, type Replayed } from '../../projections/state-machine/outcome.ts';
+import { isKeysFull, SESSION_REFUSALS } from '../../projections/state-machine/sessions.ts';
 import type { Engine, EngineRefusal, ProposalResult, ReadPoint } from '../engine.ts';
 import type { ProposalResponse } from './proposal-response.ts';
 import type { History } from './history.ts';
@@ -399,8 +399,7 @@ function firstOf(outcome: Outcome): First {
 }
 
 function expiredOutcome(index: number): First {
-  const detail = `the command was applied as entry ${index}, but this node no longer has its outcome`;
-  return refuse('idempotency-expired', detail, { index });
+  return refuseFor(SESSION_REFUSALS.outcomeTrimmed, { index }, index);
 }
 
 /** Reports whether a command has a fencing token. Every element of `items` is required to have one. */

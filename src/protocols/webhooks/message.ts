@@ -6,7 +6,6 @@ import type {
   Format,
   WebhookEvent,
 } from '../../projections/webhooks/events.ts';
-import { BENCH_SENTENCES } from '../../projections/webhooks/bench-events.ts';
 import type { OutboxRow, WebhookRow } from '../../projections/webhooks/outbox.ts';
 
 const SECRET_PREFIX = 'whsec_';
@@ -90,7 +89,9 @@ function escapeForSlack(text: string): string {
 }
 
 const SENTENCES: { readonly [Type in EventType]: (data: EventData[Type]) => string } = {
-  ...BENCH_SENTENCES,
+  node_benched: ({ node_id, items, seconds }) =>
+    `Node ${node_id} is benched for ${seconds} s: it failed ${items} items that others completed.`,
+  node_unbenched: ({ node_id }) => `Node ${node_id} is no longer benched.`,
   training_triggered: ({ config, work_id }) => `Training of ${config} is queued as ${work_id}.`,
   training_started: ({ config, node_id }) => `Training of ${config} started on ${node_id}.`,
   training_complete: ({ config, elo }) =>
