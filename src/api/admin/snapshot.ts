@@ -8,17 +8,16 @@
  *
  * The node does not verify the content. The client checks the SHA-256 after it has received the last part.
  */
-import { z } from 'zod';
 import { writeUint64 } from '../../log/format/integer.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { content, type Endpoint, type Reply } from '../endpoint/endpoint.ts';
-import { INDEX } from '../endpoint/fields.ts';
+import { GROUP_NAME, INDEX } from '../endpoint/fields.ts';
 import { type ReadRequest, longQuery, notFound } from '../endpoint/query.ts';
 
 const PART_BYTES_MAX = 4 * 1024 * 1024;
 const HEAD_BYTES = 16;
 
-const GROUP_PARAMS = { group: z.string().min(1).max(255) };
+const GROUP_PARAMS = { group: GROUP_NAME };
 const PART = {
   index: INDEX.optional().describe('The snapshot of this entry; default: the newest.'),
   offset: INDEX.default(0).describe('Where in the content to begin.'),

@@ -18,7 +18,7 @@ export const TAKE_SNAPSHOT = z.strictObject({
 });
 
 export const SNAPSHOT_TAKEN = z.object({
-  index: INDEX,
+  index: INDEX.describe('The last entry that the snapshot includes.'),
   snapshots: Snapshots,
   erased: z
     .object({

@@ -58,9 +58,9 @@ function toLegacyJob(view: WorkView): object {
 }
 
 const SUBMISSION = {
-  job_type: z.string().min(1),
-  board_type: z.string().default('square8'),
-  num_players: z.number().default(2),
+  job_type: z.string().min(1).describe('The kind of job.'),
+  board_type: z.string().default('square8').describe('The board of the game.'),
+  num_players: z.number().default(2).describe('The number of players.'),
   engine_mode: z.string().optional().describe('The engine of the game.'),
   total_games: z.number().optional().describe('The number of games.'),
 };
@@ -128,7 +128,13 @@ export const JOB_ROUTES: readonly LegacyRoute[] = [
     fields: {
       type: z.string().min(1).optional().describe('Only jobs of this kind.'),
       status: z.enum(LEGACY_STATUSES).optional().describe('Only jobs in this status.'),
-      limit: z.coerce.number().int().min(1).max(LIST_MAX).default(100),
+      limit: z.coerce
+        .number()
+        .int()
+        .min(1)
+        .max(LIST_MAX)
+        .default(100)
+        .describe('The most jobs to return.'),
     },
     response: LegacyJobList,
     sample: { type: 'gpu_selfplay' },

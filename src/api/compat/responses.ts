@@ -1,6 +1,7 @@
 /** Response schemas of the legacy routes, with the original field names and units. */
 import { z } from 'zod';
 import { COUNT, OBJECT, TOKEN } from '../../projections/state-machine/fields.ts';
+import { CLUSTER } from '../responses/fields.ts';
 
 /** Seconds since 1970, with a fraction. */
 export const SECONDS = z.number().min(0);
@@ -19,37 +20,37 @@ export type LegacyStatus = (typeof LEGACY_STATUSES)[number];
 
 export const LegacyWork = z
   .object({
-    work_id: z.string(),
-    work_type: z.string(),
-    priority: z.int(),
-    config: OBJECT,
-    status: z.enum(LEGACY_STATUSES),
+    work_id: z.string().describe('The id of the item.'),
+    work_type: z.string().describe('The kind of work.'),
+    priority: z.int().describe('0 to 100; higher is claimed first.'),
+    config: OBJECT.describe('Any JSON object, for the worker.'),
+    status: z.enum(LEGACY_STATUSES).describe('The status of the item.'),
     created_at: SECONDS.describe('When it was added, in seconds since 1970.'),
     claimed_at: SECONDS.describe('When it was claimed, in seconds since 1970; 0: not yet.'),
     started_at: SECONDS.describe('When it started, in seconds since 1970; 0: not yet.'),
     completed_at: SECONDS.describe('When it was over, in seconds since 1970; 0: not yet.'),
     claimed_by: z.string().describe('The node that holds the item; empty: none.'),
-    attempts: COUNT,
-    max_attempts: COUNT,
-    timeout_seconds: COUNT,
-    depends_on: z.array(z.string()),
-    result: OBJECT,
-    error: z.string(),
+    attempts: COUNT.describe('Attempts so far.'),
+    max_attempts: COUNT.describe('After this many attempts the item is not retried.'),
+    timeout_seconds: COUNT.describe('The longest that one attempt may take.'),
+    depends_on: z.array(z.string()).describe('Items that must complete first.'),
+    result: OBJECT.describe('The result, as the worker gave it; empty: none.'),
+    error: z.string().describe('The reason of the failure; empty: none.'),
     token: TOKEN.nullable().describe(
       'The fencing token. Send it with the result; it is required if the item was claimed before.',
     ),
   })
   .meta({ id: 'SourceWork', description: 'An item of work, as the source systems show it.' });
 
-const WORK_ID = { work_id: z.string() };
+const WORK_ID = { work_id: LegacyWork.shape.work_id };
 /** Returns the response schema for a request that changes one item. */
 export function itemStatusResponse<const Status extends string>(status: Status) {
   return z.object({ status: z.literal(status).describe('It was done.'), ...WORK_ID });
 }
 
 export const LegacyAddResponse = itemStatusResponse('added').extend({
-  work_type: z.string(),
-  priority: z.int(),
+  work_type: LegacyWork.shape.work_type,
+  priority: LegacyWork.shape.priority,
 });
 
 export const LegacyAddBatchResponse = z.object({
@@ -81,14 +82,23 @@ export const LegacyClaimBatchResponse = z.union([
   z.object({
     status: z.literal('claimed').describe('The node holds the items.'),
     count: COUNT.describe('Items claimed.'),
-    items: z.array(LegacyWork),
+    items: z.array(LegacyWork).describe('The claimed items.'),
   }),
-  NO_WORK.extend({ count: COUNT.describe('Items claimed.'), items: z.array(LegacyWork) }),
+  NO_WORK.extend({
+    count: COUNT.describe('Items claimed.'),
+    items: z.array(LegacyWork).describe('Always empty.'),
+  }),
 ]);
 
-export const COUNTS = Object.fromEntries(
-  LEGACY_STATUSES.map((status) => [status, COUNT]),
-) as Record<LegacyStatus, typeof COUNT>;
+export const COUNTS = {
+  pending: COUNT.describe('Items that wait for a worker, for a time or for other items.'),
+  claimed: COUNT.describe('Items that are claimed and have not started.'),
+  running: COUNT.describe('Items in progress.'),
+  completed: COUNT.describe('Items that completed.'),
+  failed: COUNT.describe('Items that failed for good.'),
+  cancelled: COUNT.describe('Items that were cancelled.'),
+  timeout: COUNT.describe('Items that ran out of time.'),
+} satisfies Record<LegacyStatus, unknown>;
 
 export const LegacyWorkStatus = z.object({
   total_items: COUNT.describe('All items that are kept.'),
@@ -104,8 +114,8 @@ export const LegacyWorkStatus = z.object({
       total_timeout: COUNT.describe('Items that ran out of time.'),
     })
     .describe('Totals since the queues began.'),
-  is_leader: z.boolean(),
-  leader_id: z.string().nullable(),
+  is_leader: CLUSTER.is_leader,
+  leader_id: CLUSTER.leader_id,
   timed_out_this_check: z
     .array(z.string())
     .describe('Always empty: expiries are entries of the log and do not wait for a check.'),
@@ -130,7 +140,7 @@ export const LegacyWorkMetrics = z.object({
 });
 
 export const LegacyNodeWork = z.object({
-  node_id: z.string(),
+  node_id: z.string().describe('The node that the request names.'),
   work_items: z.array(LegacyWork).describe('Items that the node holds, at most 1 000.'),
   count: COUNT.describe('The length of the list.'),
 });
@@ -138,16 +148,16 @@ export const LegacyNodeWork = z.object({
 export const LegacyHistory = z.object({
   history: z.array(LegacyWork).describe('Items that are over, the newest first.'),
   count: COUNT.describe('The length of the list.'),
-  limit: COUNT,
+  limit: COUNT.describe('The limit that was applied.'),
   status_filter: z.string().nullable().describe('The status that was asked for; null: any.'),
 });
 
 const REPLICATED = {
-  node_id: z.string(),
+  node_id: CLUSTER.node_id,
   enabled: z.boolean().describe('The queue is replicated, on one node as on several.'),
   is_ready: z.boolean().describe('A leader is known.'),
-  is_leader: z.boolean(),
-  leader_address: z.string().nullable(),
+  is_leader: CLUSTER.is_leader,
+  leader_address: CLUSTER.leader_address,
   timestamp: CLOCK,
 };
 
@@ -162,10 +172,10 @@ export const LegacyRaftJobs = z.object({
   ...REPLICATED,
   stats: z
     .object({
-      assigned: COUNT,
-      running: COUNT,
-      completed: COUNT,
-      failed: COUNT,
+      assigned: COUNT.describe('Jobs that have not started.'),
+      running: COUNT.describe('Jobs in progress.'),
+      completed: COUNT.describe('Jobs that completed.'),
+      failed: COUNT.describe('Jobs that failed.'),
       total: COUNT.describe('All assignments that are kept.'),
       by_node: z
         .record(
@@ -197,15 +207,15 @@ export const LegacyUnlockResponse = z.object({
 const SUCCESS = z.literal(true).describe('The request was carried out.');
 export const LegacyJob = z
   .object({
-    job_id: z.string(),
-    job_type: z.string(),
-    status: z.enum(LEGACY_STATUSES),
+    job_id: z.string().describe('The id of the job.'),
+    job_type: z.string().describe('The kind of job.'),
+    status: z.enum(LEGACY_STATUSES).describe('The status of the job.'),
     assigned_to: z.string().nullable().describe('The node that holds the job; null: none.'),
     created_at: SECONDS.describe('When it was submitted, in seconds since 1970.'),
     started_at: SECONDS.describe('When it started, in seconds since 1970; 0: not yet.'),
     completed_at: SECONDS.describe('When it was over, in seconds since 1970; 0: not yet.'),
-    board_type: z.string(),
-    num_players: COUNT,
+    board_type: z.string().describe('The board of the game; empty: not given.'),
+    num_players: COUNT.describe('The number of players; 0: not given.'),
     config: OBJECT.describe('The other fields that were submitted.'),
   })
   .meta({ id: 'SourceJob', description: 'A job, as the source systems show it.' });
@@ -217,25 +227,27 @@ export const LegacyJobList = z.object({
 export const LegacyJobResponse = z.object({ success: SUCCESS, job: LegacyJob });
 export const LegacySubmitResponse = z.object({
   success: SUCCESS,
-  job_id: z.string(),
-  job_type: z.string(),
+  job_id: LegacyJob.shape.job_id,
+  job_type: LegacyJob.shape.job_type,
   status: z.literal('pending').describe('It waits for a worker.'),
   message: z.string().describe('The same in words.'),
 });
 export const LegacyCancelJobResponse = z.object({
   success: SUCCESS,
-  job_id: z.string(),
+  job_id: LegacyJob.shape.job_id,
   message: z.string().describe('What was done.'),
 });
 
 export const LegacyGpuRankings = z.object({
-  rankings: z.array(z.looseObject({ node_id: z.string() })).describe('Nodes by GPU power.'),
+  rankings: z
+    .array(z.looseObject({ node_id: z.string().describe('The id of the node.') }))
+    .describe('Nodes by GPU power.'),
   training_primary_nodes: z.array(z.string()).describe('The strongest nodes.'),
   training_node_count: COUNT.describe('The length of `training_primary_nodes`.'),
   models: z
     .array(
       z.object({
-        model: z.string(),
+        model: z.string().describe('The GPU model, such as `H100`.'),
         power: z.number().describe('The power of the GPU; 1 is an H100.'),
       }),
     )
@@ -272,11 +284,11 @@ export const LegacyLoopHealth = z.object({
   unhealthy_loops: z.array(z.string()).describe('Their names.'),
 });
 
-const AT_NODE = z.looseObject({ node_id: z.string() });
+const AT_NODE = z.looseObject({ node_id: z.string().describe('The id of the node.') });
 export const LegacyClusterHealth = z.object({
   success: SUCCESS,
   timestamp: CLOCK,
-  leader_id: z.string().nullable(),
+  leader_id: CLUSTER.leader_id,
   cluster_health: z
     .object({
       total_nodes: COUNT.describe(
@@ -294,7 +306,7 @@ export const LegacyClusterHealth = z.object({
       unhealthy_nodes: z
         .array(
           z.object({
-            node_id: z.string(),
+            node_id: z.string().describe('The id of the node.'),
             issues: z
               .array(
                 z.object({

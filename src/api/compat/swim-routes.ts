@@ -9,13 +9,14 @@ import type { ServedNode, ServedSwim } from '../state/served-node.ts';
 import { SECONDS } from './responses.ts';
 import { seconds, legacyRoute, type LegacyRoute } from './legacy-route.ts';
 import { memberCounts, type ObservedNode, observedNodes } from '../admin/swim-raft.ts';
+import { CLUSTER } from '../responses/fields.ts';
 
 const ALIVE = COUNT.describe('Nodes that are alive.');
 const SUSPECTED = COUNT.describe('Nodes that may be dead.');
 const FAILED = COUNT.describe('Nodes that are dead.');
 
 const COMMON_FIELDS = z.object({
-  node_id: z.string(),
+  node_id: CLUSTER.node_id,
   swim_started: z.boolean().describe('This node gossips. If not, the answer comes from the log.'),
   message: z.string().optional().describe('Why this node does not gossip.'),
   timestamp: SECONDS.describe('The time of the answer, in seconds since 1970.'),

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { COUNT } from '../../projections/state-machine/fields.ts';
 import { CLOCK, COUNTS } from './responses.ts';
+import { CLUSTER } from '../responses/fields.ts';
 
 export const LegacyFlushResponse = z.object({
   status: z.literal('flushed').describe('It was done.'),
@@ -24,8 +25,8 @@ export const LegacyDispatchStats = z.object({
       total_items: COUNT.describe('All items that are kept.'),
     })
     .describe('Items in each status.'),
-  is_leader: z.boolean(),
-  leader_id: z.string().nullable(),
+  is_leader: CLUSTER.is_leader,
+  leader_id: CLUSTER.leader_id,
 });
 
 export const LegacyPeerHealth = z.object({

@@ -174,7 +174,13 @@ export const WORK_READS: readonly LegacyRoute[] = [
     summary: 'List the items that ended last.',
     role: 'reader',
     fields: {
-      limit: z.coerce.number().int().min(1).max(LIST_MAX).default(50),
+      limit: z.coerce
+        .number()
+        .int()
+        .min(1)
+        .max(LIST_MAX)
+        .default(50)
+        .describe('The most items to return.'),
       status: z.enum(LEGACY_STATUSES).optional().describe('Only items in this status.'),
     },
     response: LegacyHistory,

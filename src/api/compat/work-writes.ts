@@ -8,11 +8,12 @@ import { EMPTY_BODY } from '../endpoint/strict-request.ts';
 import { WORK } from '../routes/work.ts';
 import { validationProblem } from '../wire/problem.ts';
 import {
+  itemStatusResponse,
   LegacyAddBatchResponse,
+  LegacyAddResponse,
   LegacyClaimBatchResponse,
   LegacyClaimResponse,
-  itemStatusResponse,
-  LegacyAddResponse,
+  LegacyWork,
 } from './responses.ts';
 import { relayAsHolder } from './named-holder.ts';
 import { toLegacyWork } from './legacy-work.ts';
@@ -37,11 +38,15 @@ const WORK_ID = z.string().min(1).describe('The id of the item.');
 const NODE_ID = z.string().min(1).describe('The id of the node.');
 
 const ITEM = {
-  work_type: z.string().default('selfplay'),
-  priority: z.number().default(50),
-  config: z.record(z.string(), z.unknown()).default({}),
-  timeout_seconds: z.number().default(3600).transform(Math.ceil),
-  depends_on: z.array(z.string()).default([]),
+  work_type: LegacyWork.shape.work_type.default('selfplay'),
+  priority: z.number().default(50).describe('0 to 100; higher is claimed first.'),
+  config: LegacyWork.shape.config.default({}),
+  timeout_seconds: z
+    .number()
+    .default(3600)
+    .transform(Math.ceil)
+    .describe('The longest that one attempt may take.'),
+  depends_on: LegacyWork.shape.depends_on.default([]),
 };
 
 const ADDING: readonly LegacyRoute[] = [
@@ -69,7 +74,7 @@ const ADDING: readonly LegacyRoute[] = [
     operation: 'addWorkBatchAsBefore',
     summary: 'Add up to 100 items of work.',
     role: 'worker',
-    fields: { items: z.array(z.object(ITEM)).min(1).max(100) },
+    fields: { items: z.array(z.object(ITEM)).min(1).max(100).describe('The items to add.') },
     response: LegacyAddBatchResponse,
     sample: { items: [{ priority: 60 }, { work_type: 'selfplay' }, { priority: 10 }] },
     problems: ADD_MANY.problems ?? [],
@@ -252,14 +257,14 @@ const CHANGING: readonly LegacyRoute[] = [
     verb: 'complete',
     status: 'completed',
     summary: 'Hand in the result of an item.',
-    fields: { result: z.record(z.string(), z.unknown()).default({}) },
+    fields: { result: z.record(z.string(), z.unknown()).default({}).describe('Any JSON object.') },
     sample: { work_id: '{claimed}', result: { games: 12 } },
   }),
   holderRoute({
     verb: 'fail',
     status: 'failed',
     summary: 'Report that an attempt failed. The item is tried again while it has attempts left.',
-    fields: { error: z.string().default('unknown') },
+    fields: { error: z.string().default('unknown').describe('The reason of the failure.') },
     sample: { work_id: '{claimed in a batch}', error: 'out of memory' },
   }),
   legacyRoute({

@@ -4,6 +4,11 @@ import { parseDuration } from '../../base/quantities.ts';
 
 /** The name of the group that every node hosts. */
 export const MAIN = 'main';
+export const GROUP_NAME = z
+  .string()
+  .min(1)
+  .max(255)
+  .describe('The name of the group, such as `main` or `job/42`.');
 
 /** The maximum wait or timeout that a request can specify. */
 export const WAIT_MS_MAX = 60_000;

@@ -13,12 +13,12 @@ import type { Group } from '../../protocols/group/group.ts';
 import { beyondMachine } from '../access/machine-rights.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { type EndpointRequest, refusal, type Reply, type RequestContext } from './endpoint.ts';
-import { COUNT, MAIN } from './fields.ts';
+import { COUNT, GROUP_NAME, MAIN } from './fields.ts';
 import { waitUntilFresh, unknownGroup, notApplied } from './query.ts';
 
 /** The body fields that select the target group of a write. */
 export const TARGET_GROUP_FIELDS = {
-  group: z.string().min(1).max(255).default(MAIN),
+  group: GROUP_NAME.default(MAIN),
   incarnation: z
     .int()
     .min(1)
@@ -30,12 +30,9 @@ export const TARGET_GROUP_FIELDS = {
 
 /** The query parameter that selects the group of a read. */
 export const GROUP_QUERY = {
-  group: z
-    .string()
-    .min(1)
-    .max(255)
-    .optional()
-    .describe('The group that has the job, such as `job/7`; by default, `main`.'),
+  group: GROUP_NAME.optional().describe(
+    'The group that has the job, such as `job/7`; by default, `main`.',
+  ),
 };
 
 /** The query parameters that select the group of a write to a resource endpoint. */

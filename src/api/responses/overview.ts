@@ -44,7 +44,7 @@ export type AlertItems = z.output<typeof AlertItems>;
 
 const MachineItem = z
   .object({
-    work_id: z.string(),
+    work_id: z.string().describe('The id of the item.'),
     queue: z.string().describe('Its queue.'),
     claimed_at: TIME.describe('When this attempt began.'),
     gpu_milli: COUNT.describe('The GPUs that it requires, in thousandths.'),
@@ -54,7 +54,7 @@ const MachineItem = z
 
 export const FleetMachine = z
   .object({
-    node_id: z.string(),
+    node_id: z.string().describe('The id of the node.'),
     condition: CONDITION.describe('`alive`, or what keeps the machine from working normally.'),
     state_since: TIME.describe('The time of its last change of state.'),
     is_drained: z.boolean().describe('It gets no new work.'),
@@ -112,7 +112,7 @@ export type ActivitySteps = z.output<typeof ActivitySteps>;
 
 export const TimelineAttempt = z
   .object({
-    work_id: z.string(),
+    work_id: z.string().describe('The id of the item.'),
     start: TIME.describe('The time of the claim.'),
     end: TIME.nullable().describe('Null if it still ran at the end of the window.'),
     outcome: z.enum([...ATTEMPT_ENDS, 'running']).describe('How it ended.'),
@@ -134,7 +134,7 @@ export type TimelineStep = z.output<typeof TimelineStep>;
 export const TimelineMark = z
   .object({
     kind: z.enum(MARK_KINDS).describe('The node was found dead, was benched, or began to lead.'),
-    node_id: z.string(),
+    node_id: z.string().describe('The id of the node.'),
     at: TIME.describe('The time of the entry.'),
     index: INDEX.describe('The entry.'),
   })
@@ -143,7 +143,7 @@ export type TimelineMark = z.output<typeof TimelineMark>;
 
 export const TimelineRow = z
   .object({
-    node_id: z.string(),
+    node_id: z.string().describe('The id of the node.'),
     attempts: z.array(TimelineAttempt).describe('In the order of their starts.'),
     steps: z
       .array(TimelineStep)

@@ -8,6 +8,7 @@
 import { z } from 'zod';
 import { INDEX, OBJECT, TOKEN } from '../../projections/state-machine/fields.ts';
 import { PROBLEMS, type ProblemCode } from '../wire/problem.ts';
+import { ENTRY } from './fields.ts';
 
 /** Returns the schema for one page of a list. */
 export function pageOf<Item extends z.ZodType>(
@@ -61,8 +62,8 @@ export type Fact = z.output<typeof Fact>;
 
 export const Written = z
   .object({
-    index: INDEX.describe('The index of the entry.'),
-    term: INDEX.describe('The term of the entry.'),
+    index: ENTRY.index,
+    term: ENTRY.term,
     outcome: z
       .enum(['applied', 'replayed'])
       .describe('`replayed`: this session had applied the command before.'),

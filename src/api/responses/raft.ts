@@ -1,6 +1,7 @@
 /** Response schemas for consensus: roles, members, peers and links. */
 import { z } from 'zod';
-import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { COUNT, INDEX, TIME, timeWhen } from '../../projections/state-machine/fields.ts';
+import { CLUSTER } from './fields.ts';
 
 export const Role = z
   .enum(['leader', 'follower', 'candidate', 'learner', 'stopped', 'removed'])
@@ -30,14 +31,14 @@ export const Member = z
 export type Member = z.output<typeof Member>;
 
 const MEMBERS = {
-  voters: z.array(Member),
+  voters: z.array(Member).describe('The members that vote.'),
   outgoing: z.array(Member).describe('Voters that a change in progress removes.'),
-  learners: z.array(Member),
+  learners: z.array(Member).describe('The members that follow and do not vote.'),
 };
 
 export const Link = z
   .object({
-    node_id: z.string(),
+    node_id: z.string().describe('The id of the other node.'),
     address: z.string().optional().describe('The address in use.'),
     state: z.enum(['up', 'connecting', 'waiting']).describe('`waiting`: before the next attempt.'),
     queued_bytes: COUNT.describe('Bytes that wait to be sent.'),
@@ -65,7 +66,7 @@ export type Peer = z.output<typeof Peer>;
 
 const ELECTION = z
   .looseObject({
-    term: INDEX,
+    term: INDEX.describe('The term of the election.'),
     why: z.string().describe('The reason.'),
     at: TIME.nullable().describe('The wall clock of the candidate.'),
   })
@@ -94,19 +95,19 @@ const REPORT = {
 
 const POSITION = {
   role: Role,
-  term: INDEX,
-  leader_id: z.string().nullable(),
-  commit_index: INDEX,
-  applied_index: INDEX,
-  last_index: INDEX,
+  term: CLUSTER.term,
+  leader_id: CLUSTER.leader_id,
+  commit_index: CLUSTER.commit_index,
+  applied_index: CLUSTER.applied_index,
+  last_index: CLUSTER.last_index,
 };
 
-const GROUP = z.object({ group: z.string(), incarnation: INDEX, ...POSITION });
+const GROUP = z.object({ group: CLUSTER.group, incarnation: CLUSTER.incarnation, ...POSITION });
 
 const REPLICATED = z.object({
   is_ready: z.boolean().describe('A leader is known.'),
-  is_leader: z.boolean(),
-  leader_address: z.string().nullable(),
+  is_leader: CLUSTER.is_leader,
+  leader_address: CLUSTER.leader_address,
 });
 
 export const Hosting = z
@@ -131,7 +132,7 @@ export const Divergence = z
     index: INDEX.describe('The first entry with a different outcome.'),
     verdict: z.enum(['right', 'wrong', 'unknown']).describe('The majority’s verdict on this node.'),
     other: z.string().describe('The other node.'),
-    at: TIME,
+    at: timeWhen('the difference was found'),
   })
   .nullable()
   .describe('The last difference between nodes; null: none.');
@@ -147,12 +148,12 @@ export const Clock = z
 
 export const RaftStatus = z
   .object({
-    node_id: z.string(),
+    node_id: CLUSTER.node_id,
     raft_enabled: z.boolean().describe('The node is part of a cluster.'),
     raft_available: z.boolean().describe('Raft can run on this node.'),
     pysyncobj_available: z.boolean().describe('The same as `raft_available`, under its old name.'),
     raft_initialized: z.boolean().describe('A leader is known.'),
-    consensus_mode: z.string(),
+    consensus_mode: CLUSTER.consensus_mode,
     config: z
       .object({ bind_port: z.int().nullable().describe('The port for other nodes.') })
       .describe('The settings in use.'),
@@ -161,7 +162,7 @@ export const RaftStatus = z
     cluster_health: z
       .enum(['disabled', 'healthy', 'partial', 'unavailable'])
       .describe('`partial`: some voter cannot be reached. `unavailable`: no leader is known.'),
-    timestamp: TIME,
+    timestamp: CLUSTER.timestamp,
     removed: Removal,
     ...POSITION,
     ...MEMBERS,
@@ -172,14 +173,14 @@ export const RaftStatus = z
     groups: z.array(GROUP).describe('Groups in memory, at most 100.'),
     groups_not_shown: COUNT.describe('Groups in memory that `groups` leaves out.'),
     group_counts: Hosting.nullable().describe('The number of groups besides `main`.'),
-    links: z.array(Link),
+    links: z.array(Link).describe('Connections to other nodes.'),
   })
   .meta({ id: 'RaftStatus', description: 'The state of consensus, as one node sees it.' });
 export type RaftStatus = z.output<typeof RaftStatus>;
 
 export const GroupRaftStatus = GROUP.extend({
-  node_id: z.string(),
-  timestamp: TIME,
+  node_id: CLUSTER.node_id,
+  timestamp: CLUSTER.timestamp,
   ...MEMBERS,
   ...REPORT,
   history: History,
@@ -188,9 +189,9 @@ export type GroupRaftStatus = z.output<typeof GroupRaftStatus>;
 
 export const Membership = z
   .object({
-    leader_id: z.string().optional(),
-    voters: z.array(z.string()),
-    learners: z.array(z.string()),
+    leader_id: z.string().optional().describe('The node id of the leader, if one is known.'),
+    voters: CLUSTER.voters,
+    learners: CLUSTER.learners,
     index: INDEX.optional().describe('The entry that changed the members.'),
   })
   .meta({ id: 'Membership', description: 'The leader and the members of a group.' });

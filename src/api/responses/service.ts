@@ -2,17 +2,18 @@
 import { z } from 'zod';
 import { LEVELS, TRAFFIC } from '../../log/format/traffic.ts';
 import { Snapshots } from './log.ts';
-import { COUNT, INDEX, TIME } from '../../projections/state-machine/fields.ts';
+import { COUNT, INDEX, timeWhen } from '../../projections/state-machine/fields.ts';
 import { Divergence, History, Link, Peer, Removal, Role } from './raft.ts';
+import { CLUSTER, ENTRY } from './fields.ts';
 
 export const Health = z
   .object({
     status: z.literal('ok').describe('The process answers.'),
     healthy: z.literal(true).describe('The same as `status`, as a boolean.'),
-    node_id: z.string(),
+    node_id: CLUSTER.node_id,
     role: Role,
-    leader_id: z.string().nullable(),
-    uptime_seconds: COUNT,
+    leader_id: CLUSTER.leader_id,
+    uptime_seconds: CLUSTER.uptime_seconds,
     version: z.string().describe('The version of Quorate.'),
   })
   .meta({ id: 'Health', description: 'The process is alive. Answered in constant time.' });
@@ -47,7 +48,7 @@ const ETCD = z.object({
     .nullable()
     .describe('The member that last reported its state; null if none has.'),
   last_error: z
-    .object({ message: z.string().describe('The error.'), at: TIME })
+    .object({ message: z.string().describe('The error.'), at: timeWhen('the call failed') })
     .nullable()
     .describe('The last call that failed; null: none.'),
   log: z
@@ -101,7 +102,7 @@ const LOOP = z
     errors: COUNT.optional().describe('Failed runs.'),
     consecutive_errors: COUNT.optional().describe('Failed runs since the last success.'),
     success_fraction: z.number().optional().describe('The share of runs that succeeded, 0 to 1.'),
-    last_error: z.string().nullable().optional(),
+    last_error: z.string().nullable().optional().describe('The last error; null: none.'),
     last_duration_ms: z.number().nullable().optional().describe('The duration of the last run.'),
     interval_ms: z.number().optional().describe('The time between two runs.'),
     error: z.string().optional().describe('Why the state of the loop is unknown.'),
@@ -111,7 +112,7 @@ const LOOP = z
 const SWIM_RAFT = z
   .looseObject({
     membership_mode: z.string().describe('How nodes watch each other: `http`, `swim` or `hybrid`.'),
-    consensus_mode: z.string(),
+    consensus_mode: CLUSTER.consensus_mode,
     swim: z
       .looseObject({
         enabled: z.boolean().describe('SWIM is configured.'),
@@ -128,14 +129,14 @@ const SWIM_RAFT = z
         available: z.boolean().describe('This build has Raft.'),
         initialized: z.boolean().describe('A leader is known.'),
         ready: z.boolean().describe('The mode is `raft` or `hybrid`, and a leader is known.'),
-        is_leader: z.boolean(),
-        leader_address: z.string().nullable(),
+        is_leader: CLUSTER.is_leader,
+        leader_address: CLUSTER.leader_address,
         should_use_raft: z.boolean().describe('Requests are decided by Raft.'),
         work_queue: z
           .object({
             pending: COUNT.describe('Items that wait.'),
             claimed: COUNT.describe('Items that a node holds.'),
-            completed: COUNT,
+            completed: COUNT.describe('Completed items that are kept.'),
           })
           .describe('Items of work.'),
         work_queue_size: COUNT.describe('Items that wait or are held.'),
@@ -147,7 +148,7 @@ const SWIM_RAFT = z
     http: z
       .looseObject({
         alive_peers: COUNT.describe('The same as `alive_peers` of the status.'),
-        leader_id: z.string().nullable(),
+        leader_id: CLUSTER.leader_id,
       })
       .describe('Peers and the leader.'),
     bully: z
@@ -172,27 +173,27 @@ const SWIM_RAFT = z
 
 export const Status = z
   .looseObject({
-    node_id: z.string(),
+    node_id: CLUSTER.node_id,
     version: z.string().describe('The version of Quorate.'),
-    uptime_seconds: COUNT,
+    uptime_seconds: CLUSTER.uptime_seconds,
     cluster: z
       .object({
         cluster_id: z.string().describe('The id that all nodes of the cluster share.'),
         store_id: z.string().describe('The id of the data directory.'),
         format_version: COUNT.describe('The version of the format on disk.'),
-        created_at: TIME,
+        created_at: timeWhen('the data directory was created'),
       })
       .describe('The identity of the data directory.'),
     group: z
       .object({
-        engine: z.string(),
+        engine: CLUSTER.engine,
         role: Role,
-        term: INDEX,
-        leader_id: z.string().optional(),
-        commit_index: INDEX,
-        last_index: INDEX,
-        voters: z.array(z.string()),
-        learners: z.array(z.string()),
+        term: CLUSTER.term,
+        leader_id: z.string().optional().describe('The node id of the leader, if one is known.'),
+        commit_index: CLUSTER.commit_index,
+        last_index: CLUSTER.last_index,
+        voters: CLUSTER.voters,
+        learners: CLUSTER.learners,
         age_ms: z
           .number()
           .nullable()
@@ -200,7 +201,7 @@ export const Status = z
         history: History,
       })
       .describe('The state of the group `main` on this node.'),
-    leader_id: z.string().nullable(),
+    leader_id: CLUSTER.leader_id,
     alive_peers: COUNT.describe(
       'Other machines that are alive: nodes that answer this one, and agents and workers as the log has them.',
     ),
@@ -221,9 +222,7 @@ export const Status = z
       .describe('The voters in the settings compared with those in the log; null: none are set.'),
     position: z
       .object({
-        index: INDEX,
-        term: INDEX,
-        at: TIME,
+        ...ENTRY,
         term_start: z
           .looseObject({})
           .describe('The beginning of the term; leases that ended near it live a little longer.'),
@@ -232,10 +231,10 @@ export const Status = z
         faults: COUNT.describe('The same as `rule_faults`.'),
       })
       .describe('The newest applied entry.'),
-    digest: z.string(),
+    digest: CLUSTER.digest,
     rules_version: COUNT.describe('The version of the rules in force.'),
-    unknown_entries: COUNT,
-    rule_faults: COUNT,
+    unknown_entries: CLUSTER.unknown_entries,
+    rule_faults: CLUSTER.rule_faults,
     fault: z.string().nullable().describe('Why the node no longer applies entries; null: it does.'),
     log: LOG,
     bounds: z
@@ -267,9 +266,9 @@ export const Status = z
       .object({ rounds: COUNT.describe('Rounds.'), proposed: COUNT.describe('Commands proposed.') })
       .describe('Commands that the cluster itself proposes, such as expiries.'),
     peers: z.array(Peer).describe('The followers; empty except on the leader.'),
-    links: z.array(Link),
+    links: z.array(Link).describe('Connections to other nodes.'),
     etcd: ETCD.optional().describe('Only in the mode etcd: its state, as this node sees it.'),
-    background_loops: z.array(LOOP),
+    background_loops: z.array(LOOP).describe('The background loops of the node.'),
   })
   .meta({
     id: 'Status',

@@ -21,7 +21,7 @@ export const Upgrade = z
     nodes: z
       .array(
         z.object({
-          node_id: z.string(),
+          node_id: z.string().describe('The id of the node.'),
           part: z.enum(['voter', 'learner']).describe('Whether it votes.'),
           rules_version: VERSION.nullable().describe(
             'The newest version that it can decide by; null: it does not answer.',

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { COMPARED_TABLES } from '../../projections/history/difference.ts';
 import { content, JSON_TYPE, type Reply } from '../endpoint/endpoint.ts';
-import { cursorOf, INDEX, READ } from '../endpoint/fields.ts';
+import { cursorOf, GROUP_NAME, INDEX, READ } from '../endpoint/fields.ts';
 import { LIST } from '../endpoint/list.ts';
 import type { PastEndpoint } from '../endpoint/past.ts';
 import {
@@ -26,7 +26,7 @@ import { Diff } from '../responses/diff.ts';
 const QUERY = z.strictObject({
   ...READ,
   ...LIST,
-  group: z.string().min(1).max(255).optional().describe('The group; by default, `main`.'),
+  group: GROUP_NAME.optional().describe('The group; by default, `main`.'),
   from: INDEX.optional().describe('The first state is the one after this entry.'),
   from_time: PAST_TIME.optional().describe(`Instead of \`from\`: ${TIME_FORMS}.`),
   to: INDEX.optional().describe('The second state; by default, the newest.'),

@@ -1,6 +1,6 @@
 /** `POST /v1/nodes/{node_id}/heartbeat` receives liveness and load reports from nodes that have no log. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
+import { NODE_ID } from '../../projections/state-machine/fields.ts';
 import type { HeartbeatResult } from '../../protocols/fleet/fleet.ts';
 import { REPORT } from '../../protocols/fleet/report.ts';
 import { INVITATION } from '../../protocols/swim/invitation.ts';
@@ -16,11 +16,11 @@ import {
 import { readBody, readPart, combineParts } from '../endpoint/request.ts';
 import { OWN_NAME } from '../endpoint/machine-limits.ts';
 
-const PARAMS = z.object({ node_id: IDENTIFIER });
+const PARAMS = z.object({ node_id: NODE_ID });
 
 export const HeartbeatResponse = z
   .object({
-    node_id: z.string(),
+    node_id: z.string().describe('The id of the node that reported.'),
     is_drained: z
       .boolean()
       .describe('The node is drained: it gets no new work, and finishes the work it has.'),

@@ -30,7 +30,7 @@ import {
   scan,
   textOf,
 } from './entry-lists.ts';
-import { COUNT, INDEX, LIMIT, MAIN, WAIT } from '../endpoint/fields.ts';
+import { COUNT, GROUP_NAME, INDEX, LIMIT, MAIN, WAIT } from '../endpoint/fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
 import { type ReadRequest, longQuery, notFound, query } from '../endpoint/query.ts';
 
@@ -52,20 +52,18 @@ const TYPES = TYPE_FILTER.transform(({ matches }) => matches)
     'Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.',
   );
 
-const GROUP_ID = z.string().min(1).max(255);
-
 const GROUP_QUERY = {
-  group: GROUP_ID.optional().describe(
+  group: GROUP_NAME.optional().describe(
     'The group whose log to read, such as `job/7`; by default, `main`.',
   ),
 };
 
 const RANGE = {
-  after: INDEX.default(0),
+  after: INDEX.default(0).describe('Return entries after this index.'),
   history: HISTORY_ID.optional().describe(
     'The history that `after` is of: the header `Quorate-History` of the answer before.',
   ),
-  limit: LIMIT.default(100),
+  limit: LIMIT.default(100).describe('The most entries to return.'),
   type: TYPES,
   ...SEARCH,
   wait: WAIT,
@@ -157,7 +155,7 @@ function octets({ entries: found, covered }: ScanResult): Reply {
   });
 }
 
-const ONE = { index: COUNT };
+const ONE = { index: COUNT.describe('The index of the entry.') };
 
 async function entry({ group, params }: ReadRequest<typeof ONE, z.ZodRawShape>): Promise<Reply> {
   const { index } = params;
@@ -168,7 +166,7 @@ async function entry({ group, params }: ReadRequest<typeof ONE, z.ZodRawShape>):
   return content(textOf(found), { 'content-type': JSON_TYPE, ...headers });
 }
 
-const PAGE = { page: INDEX };
+const PAGE = { page: INDEX.describe('The number of the page, from 0.') };
 
 async function page({ group, params }: ReadRequest<typeof PAGE, z.ZodRawShape>): Promise<Reply> {
   const first = firstOfPage(params.page);
@@ -274,7 +272,7 @@ export const LOG: readonly Endpoint[] = [
   }),
   ...OTHER_GROUPS,
   ...logOf('/v1/log', { params: {}, query: GROUP_QUERY }, ''),
-  ...logOf('/v1/groups/{group}/log', { params: { group: GROUP_ID }, query: {} }, 'OfGroup'),
+  ...logOf('/v1/groups/{group}/log', { params: { group: GROUP_NAME }, query: {} }, 'OfGroup'),
 ];
 
 /** Lists the groups of this node. Loaded groups report their live status, and unloaded groups their row in `main`. */

@@ -23,11 +23,11 @@ import type {
 import type { BenchFacts } from '../../projections/work-queue/holders/bench.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
-import { INDEX, TIME } from '../../projections/state-machine/fields.ts';
 import { pageOf } from '../responses/parts.ts';
 import { ok, type Reply } from '../endpoint/endpoint.ts';
 import { CURSOR, cursorOf, LIMIT } from '../endpoint/fields.ts';
 import { notFound } from '../endpoint/query.ts';
+import { ENTRY } from '../responses/fields.ts';
 
 type NodeFacts = MembershipFacts | BenchFacts;
 
@@ -43,8 +43,8 @@ const WHAT = [
 
 export const NodeEvent = z
   .object({
-    index: INDEX,
-    at: TIME,
+    index: ENTRY.index,
+    at: ENTRY.at,
     what: z.enum(WHAT).describe('The change.'),
     actor: z.string().nullable().describe('The actor who made the change; null: not known.'),
     observers: z

@@ -20,7 +20,7 @@ import type { TreeReader } from '../../protocols/checkpoints/tree-reader.ts';
 import { TreeBehindError, TreeMismatchError } from '../../protocols/checkpoints/unavailable.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { content, type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
-import { COUNT } from '../endpoint/fields.ts';
+import { COUNT, GROUP_NAME } from '../endpoint/fields.ts';
 import { longQuery, notFound, type ReadRequest } from '../endpoint/query.ts';
 import { ConsistencyProof } from '../responses/tlog.ts';
 import { problem } from '../wire/problem.ts';
@@ -111,7 +111,7 @@ async function tile(asked: Request<typeof TILE>): Promise<Reply> {
   return content(bytes, OCTETS);
 }
 
-const ENTRY = { index: COUNT };
+const ENTRY = { index: COUNT.describe('The index of the entry.') };
 
 async function provableEntry(group: Group, index: number): Promise<StoredEntry | undefined> {
   return index > lastProvable(group) ? undefined : group.history.entry(index);
@@ -210,5 +210,5 @@ export const TLOG: readonly Endpoint[] = [
       content(`${(await serving.node.checkpoints.publicKey()).text}\n`, TEXT),
   }),
   ...tlogOf('/v1/tlog', {}, ''),
-  ...tlogOf('/v1/groups/{group}/tlog', { group: z.string().min(1).max(255) }, 'OfGroup'),
+  ...tlogOf('/v1/groups/{group}/tlog', { group: GROUP_NAME }, 'OfGroup'),
 ];

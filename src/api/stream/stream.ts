@@ -30,7 +30,7 @@ import type { Metrics } from '../metrics/metrics.ts';
 import { type ErrorLog, validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { parseQuery, type ParseResult } from '../validation/parse.ts';
 import type { CallHandler } from '../endpoint/call-router.ts';
-import { INDEX, MAIN } from '../endpoint/fields.ts';
+import { GROUP_NAME, INDEX, MAIN } from '../endpoint/fields.ts';
 import { unknownGroup } from '../endpoint/query.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { TYPE_FILTER } from '../validation/type-filter.ts';
@@ -55,7 +55,7 @@ export const STREAM_PATH = '/v1/stream';
 export const STREAM_ROLE = 'reader';
 
 export const STREAM_QUERY = z.strictObject({
-  group: z.string().min(1).max(255).default('main'),
+  group: GROUP_NAME.default('main'),
   after: z
     .union([z.enum(['head', 'none']), INDEX], 'send a whole number, head or none')
     .default('head')

@@ -66,7 +66,7 @@ export type WaitReason = z.output<typeof WaitReason>;
 
 export const WorkExplanation = z
   .object({
-    work_id: z.string(),
+    work_id: z.string().describe('The id of the item.'),
     status: z.enum(STATUSES).describe('The status of the item.'),
     summary: z.string().describe('The first reason, or the state of an item that does not wait.'),
     reasons: z

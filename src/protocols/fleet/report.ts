@@ -27,7 +27,7 @@ export const REPORT = z.strictObject({
     .min(0)
     .default(0)
     .describe('The process that reports, by a number that it has drawn at its start.'),
-  load: LOAD.prefault({}),
+  load: LOAD.prefault({}).describe('The use of its resources in percent, and its load average.'),
   leaves: z
     .boolean()
     .default(false)

@@ -3,7 +3,7 @@
  * response. Cluster nodes request a seed from each other.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
+import { IDENTIFIER, NODE_ID } from '../../projections/state-machine/fields.ts';
 import type { NodeRpc } from '../transport/router.ts';
 import { ADDRESS_PATTERN } from './core/codec.ts';
 import {
@@ -21,7 +21,7 @@ const NUMBER = z.int().min(0).max(MEMBER_ID_MAX);
 
 export const CLAIM = z.object({
   id: NUMBER.min(1).describe('The process, by a number that it has drawn.'),
-  node_id: IDENTIFIER,
+  node_id: NODE_ID,
   incarnation: NUMBER.describe('Rises when the process refutes a suspicion.'),
   state: z.enum(MEMBER_STATES).describe('Its state in gossip.'),
   addresses: z
