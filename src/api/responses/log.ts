@@ -70,13 +70,15 @@ export const Snapshots = z
   .meta({ id: 'Snapshots', description: 'The snapshots of a group on this node.' });
 export type Snapshots = z.output<typeof Snapshots>;
 
+const APPLIED_TERM = INDEX.describe('The term of the newest applied entry.');
+
 export const LogStats = z
   .object({
     group: CLUSTER.group,
     oldest: INDEX.describe('The oldest entry that is kept here.'),
     last: INDEX.describe('The newest entry in the log.'),
     applied: INDEX.describe('The newest applied entry.'),
-    term: INDEX.describe('The term of the newest applied entry.'),
+    term: APPLIED_TERM,
     at: timeWhen('the newest applied entry was logged'),
     unknown_entries: CLUSTER.unknown_entries,
     rule_faults: CLUSTER.rule_faults,
@@ -91,7 +93,7 @@ const AWAKE = z.object({
   incarnation: CLUSTER.incarnation,
   state: z.literal('awake').describe('In memory.'),
   index: CLUSTER.applied_index,
-  term: CLUSTER.term,
+  term: APPLIED_TERM,
   engine: CLUSTER.engine,
   role: Role,
   leader_id: z.string().optional().describe('The node id of the leader, if one is known.'),

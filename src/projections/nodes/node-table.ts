@@ -33,7 +33,6 @@ export const NODES_SINCE = 2;
 const BARS_SINCE = 3;
 
 export const LIST_MAX = 16;
-const AMOUNT = COUNT.max(1_000_000_000);
 const TEXT = z.string().min(1).max(255);
 const WORKER = z.object({
   queues: z.array(z.string()).describe('The queues that it claims from.'),
@@ -49,9 +48,9 @@ const COLUMNS = {
     .describe('The roles of the node. Its operator chooses the names.')
     .readonly(),
   gpu_model: GPU_MODEL.nullable().describe('The model of its GPUs; null: it has none.'),
-  gpu_count: COUNT.max(1024).describe('The number of its GPUs.'),
-  cpu_milli: AMOUNT.describe('Its CPUs, in thousandths.'),
-  memory_mib: AMOUNT.describe('Its memory in MiB.'),
+  gpu_count: COUNT.describe('The number of its GPUs.'),
+  cpu_milli: COUNT.describe('Its CPUs, in thousandths.'),
+  memory_mib: COUNT.describe('Its memory in MiB.'),
   datacenter: IDENTIFIER.nullable().describe('The location.'),
   addresses: z.array(TEXT).max(LIST_MAX).describe('Its addresses, best first.').readonly(),
   version: TEXT.nullable().describe('Its version of Quorate.'),

@@ -39,15 +39,16 @@ import { fact, type FactOf } from '../state-machine/facts.ts';
 
 /** Maximum number of membership events in one entry. */
 const EVENTS_MAX = 1000;
+const AMOUNT_MAX = 1_000_000_000;
 const COLUMN = NODES.schema.shape;
 const NODE = NODES.schema.pick({ node_id: true });
 
 export const REGISTRATION = NODE.extend({
   roles: COLUMN.roles.unwrap().default([]),
   gpu_model: COLUMN.gpu_model.default(null),
-  gpu_count: COLUMN.gpu_count.default(0),
-  cpu_milli: COLUMN.cpu_milli.default(0),
-  memory_mib: COLUMN.memory_mib.default(0),
+  gpu_count: COLUMN.gpu_count.max(1024).default(0),
+  cpu_milli: COLUMN.cpu_milli.max(AMOUNT_MAX).default(0),
+  memory_mib: COLUMN.memory_mib.max(AMOUNT_MAX).default(0),
   datacenter: COLUMN.datacenter.default(null),
   addresses: COLUMN.addresses.unwrap().default([]),
   version: COLUMN.version.default(null),

@@ -158,7 +158,9 @@ function tablesInForce({ tables }: SnapshotCut): readonly TableInForce[] {
 
 /** Returns the rules version stored in the cut, which may predate a later version change. */
 function rulesIn(tables: readonly CutTable[]): number {
-  const rows = tables.filter(({ definition }) => definition === RULES).flatMap(({ kept }) => kept);
+  const rows = tables
+    .filter(({ definition }) => definition.name === RULES.name)
+    .flatMap(({ kept }) => kept);
   // The table has one row, or none until a version is raised.
   return Math.max(1, ...rows.map((row) => (row as RulesRow).version));
 }
@@ -353,7 +355,7 @@ export class SnapshotRestorer {
       table.restore(key(row), compact(row));
     }
     // The rules table comes first, so data from a newer build is detected here and is not mistaken for damage.
-    if (table.definition === RULES) this.#machine.assertSupportsRules();
+    if (table.definition.name === RULES.name) this.#machine.assertSupportsRules();
   }
 
   /** Checks that every table has all its rows. Called for the roots, which are the last message. */
