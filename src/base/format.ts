@@ -1,4 +1,4 @@
-/** Formats numbers, durations and lists for messages. */
+/** Formats numbers, durations, sizes and lists for messages. */
 
 /** Formats a number with digit groups, such as `1 234 567`. */
 export function formatNumber(number: number): string {
@@ -43,4 +43,12 @@ export function formatNames(names: readonly string[], most = 3): string {
   const rest = names.length - most;
   const parts = rest > 0 ? [...names.slice(0, most), `${formatNumber(rest)} more`] : names;
   return [parts.slice(0, -1).join(', '), ...parts.slice(-1)].filter(Boolean).join(' and ');
+}
+
+const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
+
+export function formatSize(bytes: number): string {
+  const step = Math.min(SIZES.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const amount = bytes / 1024 ** step;
+  return `${amount.toFixed(step === 0 ? 0 : 1)} ${SIZES[step]}`;
 }

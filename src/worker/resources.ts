@@ -1,34 +1,21 @@
-/** The GPUs, CPUs and memory that a worker offers, and the flags that set them. */
-import type { Command } from 'commander';
-import { realClock } from '../base/real-clock.ts';
+/** The GPUs, CPUs and memory that a worker offers. */
+import type { Clock } from '../base/time.ts';
 import type { WorkFilter } from '../client/client.ts';
 import { HostMonitor, type HostMonitorOptions } from '../node/services/host-load.ts';
-import { parseCpus, parseGpusOrAuto, parseMemory } from '../cli/terminal/arguments.ts';
-import type { MachineOptions } from './agent.ts';
 import { type GpuFlag, GpuOffer } from './gpus/gpu-offer.ts';
 import { GpuRecords, recordDirectory } from './gpus/gpu-records.ts';
 import { GpuReservation } from './gpus/gpu-reservation.ts';
+import type { MachineOptions } from './registration.ts';
 
 export interface ResourceFlags extends Pick<MachineOptions, 'cpus' | 'memory'> {
   readonly gpu?: GpuFlag;
-}
-
-export function addResourceOptions(command: Command, purpose = ''): Command {
-  return command
-    .option(
-      '--gpu <model>',
-      'GPUs of this node, like H100 or 8xH100, or auto to ask nvidia-smi',
-      parseGpusOrAuto,
-    )
-    .option('--cpus <number>', `CPUs${purpose} (default: all)`, parseCpus)
-    .option('--memory <size>', `memory${purpose}, like 64GiB (default: all)`, parseMemory);
 }
 
 export interface Resources {
   /** The resources to claim with. */
   readonly filter: Pick<WorkFilter, 'gpu' | 'resources'>;
   /** The resources to register the machine with. */
-  readonly registration: Pick<MachineOptions, 'gpu' | 'cpus' | 'memory'>;
+  readonly registration: Required<Pick<MachineOptions, 'gpu' | 'cpus' | 'memory'>>;
   readonly machine: HostMonitor;
   /** Returns the environment variables of an item that was given these GPUs. */
   readonly variablesFor: (gpus: readonly number[]) => NodeJS.ProcessEnv;
@@ -40,11 +27,12 @@ export interface Resources {
 export interface ResourceRequest {
   readonly flags: ResourceFlags & { readonly slots: number };
   readonly env: NodeJS.ProcessEnv;
+  readonly clock: Clock;
   /** Prints a line for the user. */
   readonly tell: (line: string) => void;
 }
 
-/** @throws CommandError if `--gpu` is given and cannot be satisfied. */
+/** @throws GpuError if `--gpu` is given and cannot be satisfied. */
 export async function acquireResources(request: ResourceRequest): Promise<Resources> {
   const { cpus, memory } = request.flags;
   const { gpu, readGpus, ...controls } = await acquireGpus(request);
@@ -68,17 +56,11 @@ const NO_GPUS: AcquiredGpus = {
   release: () => Promise.resolve(),
 };
 
-async function acquireGpus({ flags, env, tell }: ResourceRequest): Promise<AcquiredGpus> {
+async function acquireGpus({ flags, env, clock, tell }: ResourceRequest): Promise<AcquiredGpus> {
   if (flags.gpu === undefined) return NO_GPUS;
-  const offer = await GpuOffer.detect(flags.gpu, env, realClock);
+  const offer = await GpuOffer.detect(flags.gpu, env, clock);
   const records = new GpuRecords(recordDirectory(env));
-  const reservation = new GpuReservation({
-    offer,
-    records,
-    clock: realClock,
-    random: Math.random,
-    tell,
-  });
+  const reservation = new GpuReservation({ offer, records, clock, random: Math.random, tell });
   const devices = await reservation.acquire();
   const gpu = offer.describe(devices);
   const names = devices.map(({ name }) => name);

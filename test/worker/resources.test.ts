@@ -1,17 +1,12 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { realClock as clock } from '../../src/base/real-clock.ts';
 import { parseGpusOrAuto } from '../../src/cli/terminal/arguments.ts';
 import { NvidiaSmi, SMI_TIMEOUT_MS } from '../../src/worker/gpus/nvidia-smi.ts';
 import { acquireResources, type Resources } from '../../src/worker/resources.ts';
 import { until } from '../support/condition.ts';
-import {
-  cardUuid,
-  type FakeCard,
-  gpuMachine,
-  migUuid,
-  smiScript,
-} from '../support/nvidia-smi.ts';
+import { cardUuid, type FakeCard, gpuMachine, migUuid, smiScript } from '../support/nvidia-smi.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 
 interface Worker extends Resources {
@@ -23,7 +18,7 @@ interface Worker extends Resources {
 async function start(env: NodeJS.ProcessEnv, gpu: string, slots = 2): Promise<Worker> {
   const lines: string[] = [];
   const flags = { gpu: parseGpusOrAuto(gpu), slots };
-  const resources = await acquireResources({ flags, env, tell: (line) => lines.push(line) });
+  const resources = await acquireResources({ flags, env, clock, tell: (line) => lines.push(line) });
   onTestFinished(resources.release);
   const all = Array.from({ length: resources.filter.gpu?.count ?? 0 }, (_none, n) => n);
   const devices = resources.variablesFor(all)['CUDA_VISIBLE_DEVICES'];
@@ -44,7 +39,12 @@ describe('an item without GPUs', () => {
   test('keeps the environment with one slot, and without --gpu', async () => {
     const env = await gpuMachine();
     expect((await start(env, '2xH100', 1)).variablesFor([])).toEqual({});
-    const plain = await acquireResources({ flags: { slots: 4 }, env, tell: expect.unreachable });
+    const plain = await acquireResources({
+      flags: { slots: 4 },
+      env,
+      clock,
+      tell: expect.unreachable,
+    });
     expect(plain.variablesFor([])).toEqual({});
   });
 });
@@ -147,7 +147,7 @@ describe('nvidia-smi', () => {
   ])('--gpu auto fails with the reason: %s', async (script, reason) => {
     const env = await gpuMachine(script);
     await expect(start(env, 'auto')).rejects.toMatchObject({
-      exit: 2,
+      code: 'unavailable',
       message: expect.stringContaining(reason),
     });
     expect((await start(env, '2xH100')).devices).toBe('0,1');

@@ -1,5 +1,6 @@
-/** Declares `quorate status`. */
+/** Declares `quorate status` and `quorate check`. */
 import type { Command } from 'commander';
+import { parseNames, parseWholeNumber } from '../terminal/arguments.ts';
 import {
   addConnectionOptions,
   awaitAndPrint,
@@ -9,6 +10,7 @@ import {
   type OutputFlags,
 } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
+import { checkFleet, type CheckOptions } from './check.ts';
 import { showStatus } from './status.ts';
 
 export function addStatus(program: Command, invocation: Invocation, ends: ExitCallback): void {
@@ -20,5 +22,30 @@ export function addStatus(program: Command, invocation: Invocation, ends: ExitCa
     )
     .action((options: ConnectionFlags & OutputFlags) =>
       ends(awaitAndPrint(invocation, options, showStatus(invocation, options))),
+    );
+}
+
+/** The default of `--min-peers`. It is the minimum fleet size of the Python systems that Quorate replaces. */
+const PEERS_MIN = 20;
+
+export function addCheckCommand(
+  program: Command,
+  invocation: Invocation,
+  ends: ExitCallback,
+): void {
+  addConnectionOptions(program.command('check'), invocation)
+    .description('check the health of the fleet; exits with 1 if a check fails')
+    .option('--min-peers <count>', 'least number of alive nodes', parseWholeNumber, PEERS_MIN)
+    .option(
+      '--expect <names>',
+      'nodes that must be alive (default: all except those that left)',
+      parseNames,
+    )
+    .addHelpText(
+      'after',
+      formatExamples('quorate check', 'quorate check --min-peers 3 --expect node-1,gpu-7'),
+    )
+    .action((options: CheckOptions & OutputFlags) =>
+      ends(awaitAndPrint(invocation, options, checkFleet(invocation, options))),
     );
 }

@@ -5,15 +5,15 @@
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError } from 'commander';
 import type { z } from 'zod';
-import { isContainer, readJson } from '../../base/json.ts';
+import { isContainer } from '../../base/json.ts';
 import { describeSyntaxError } from '../../base/json-errors.ts';
 import { isBare, parseDuration, parseList, parseSize } from '../../base/quantities.ts';
 import { unquote } from '../../config/env-value.ts';
 import { parsePath } from '../../config/locations.ts';
 import { findUndecodableLine, textOf } from '../../config/text-file.ts';
 import { tryParseJson } from '../../base/terminal-text.ts';
-import { pointerTo } from '../../api/validation/pointer.ts';
-import { findLossyScalars, inexactNumbers } from '../../api/validation/lossy-scalars.ts';
+import type { Gpus } from '../../worker/gpus/gpu-offer.ts';
+import { findJsonError } from '../../worker/output/exact-json.ts';
 
 /**
  * Creates a parser that throws if `read` returns undefined.
@@ -138,11 +138,6 @@ export const readJsonObject = createParser(`a JSON object like '{"steps": 100}'`
   return isContainer(value) && !Array.isArray(value) ? (value as JsonObject) : undefined;
 });
 
-export interface Gpus {
-  readonly model: string;
-  readonly count: number;
-}
-
 export const parseGpus = createParser('one GPU model with their number, like 8xH100', readGpus);
 
 /** Parses the GPUs of this machine. `auto` leaves them to be detected. */
@@ -170,18 +165,4 @@ function readGpus(text: string): Gpus | undefined {
   const found = GPU_FORMS.map((form) => form.exec(text)?.groups).find(Boolean);
   const { model, count } = { model: '', count: '1', ...found };
   return /^[^,|]+$/.test(model) ? { model, count: Number(count) } : undefined;
-}
-
-/**
- * Returns an error message if the text is not JSON or if parsing would alter a value, and undefined otherwise. The CLI
- * must check this itself, because the node cannot reject a number that has already lost digits here.
- */
-export function findJsonError(text: string): string | undefined {
-  const read = readJson(text);
-  if (read.kind === 'malformed') return read.detail;
-  const [fault] = findLossyScalars(
-    read.value,
-    inexactNumbers(() => text),
-  );
-  return fault && `${pointerTo(fault.path)}: ${fault.detail}`;
 }

@@ -2,7 +2,7 @@
 import { formatDuration } from '../../base/format.ts';
 import { printedWidth } from '../../base/terminal-text.ts';
 
-export { formatCount, formatDuration, formatNumber } from '../../base/format.ts';
+export { formatCount, formatDuration, formatNumber, formatSize } from '../../base/format.ts';
 
 export type Alignment = 'left' | 'right';
 
@@ -26,14 +26,6 @@ export function formatColumns(
       .join('  ')
       .trimEnd(),
   );
-}
-
-const SIZES = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
-
-export function formatSize(bytes: number): string {
-  const step = Math.min(SIZES.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  const amount = bytes / 1024 ** step;
-  return `${amount.toFixed(step === 0 ? 0 : 1)} ${SIZES[step]}`;
 }
 
 export function formatSeconds(milliseconds: number): string {

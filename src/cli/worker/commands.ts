@@ -1,4 +1,4 @@
-/** Declares `quorate worker`, `quorate agent` and `quorate check`. */
+/** Declares `quorate worker` and `quorate agent`. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import {
   schemaParser,
@@ -6,25 +6,21 @@ import {
   integerParser,
   parseDelay,
   parseSeconds,
-  parseWholeNumber,
+  parseCpus,
+  parseGpusOrAuto,
+  parseMemory,
 } from '../terminal/arguments.ts';
 import {
-  addConnectionOptions,
   type ExitCallback,
   formatExamples,
   readAddresses,
-  type OutputFlags,
-  awaitAndPrint,
   tokenOption,
   urlOption,
 } from '../terminal/declare.ts';
 import { parseSize } from '../../base/quantities.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { addResourceOptions } from '../../worker/resources.ts';
-import { startWorker, type WorkerOptions } from '../../worker/worker.ts';
 import { MEMBERSHIP_SETTINGS, SWIM_PORT } from '../../config/membership.ts';
-import { checkFleet, type CheckOptions } from '../cluster/check.ts';
-import { type AgentOptions, startAgent } from '../../worker/agent.ts';
+import { type AgentFlags, startAgent, startWorker, type WorkerFlags } from './start.ts';
 
 const WORKER_HELP = `
 The command gets the item as JSON on stdin, and its id, type, queue, attempt and fencing token in QUORATE_WORK_ID,
@@ -78,8 +74,19 @@ export function addWorkerCommand(
   addGossipOptions(worker);
   worker.action(() => {
     const words = worker.processedArgs[0] as readonly string[];
-    return ends(startWorker(invocation, worker.opts<WorkerOptions>(), words));
+    return ends(startWorker(invocation, worker.opts<WorkerFlags>(), words));
   });
+}
+
+function addResourceOptions(command: Command, purpose = ''): Command {
+  return command
+    .option(
+      '--gpu <model>',
+      'GPUs of this node, like H100 or 8xH100, or auto to ask nvidia-smi',
+      parseGpusOrAuto,
+    )
+    .option('--cpus <number>', `CPUs${purpose} (default: all)`, parseCpus)
+    .option('--memory <size>', `memory${purpose}, like 64GiB (default: all)`, parseMemory);
 }
 
 function addOutputOptions(worker: Command): Command {
@@ -140,7 +147,7 @@ export function addAgentCommand(
         'quorate agent --join http://10.0.0.1:8770 --as gpu-7 --gpu 8xH100',
       ),
     )
-    .action((options: AgentOptions) => ends(startAgent(invocation, options)));
+    .action((options: AgentFlags) => ends(startAgent(invocation, options)));
   addGossipOptions(agent);
 }
 
@@ -163,29 +170,4 @@ function addGossipOptions(command: Command): void {
       (text) => schemaParser(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema)(text),
     )
     .option('--show-members', 'print each change of a member that gossip reports');
-}
-
-/** The default of `--min-peers`. It is the minimum fleet size of the Python systems that Quorate replaces. */
-const PEERS_MIN = 20;
-
-export function addCheckCommand(
-  program: Command,
-  invocation: Invocation,
-  ends: ExitCallback,
-): void {
-  addConnectionOptions(program.command('check'), invocation)
-    .description('check the health of the fleet; exits with 1 if a check fails')
-    .option('--min-peers <count>', 'least number of alive nodes', parseWholeNumber, PEERS_MIN)
-    .option(
-      '--expect <names>',
-      'nodes that must be alive (default: all except those that left)',
-      parseNames,
-    )
-    .addHelpText(
-      'after',
-      formatExamples('quorate check', 'quorate check --min-peers 3 --expect node-1,gpu-7'),
-    )
-    .action((options: CheckOptions & OutputFlags) =>
-      ends(awaitAndPrint(invocation, options, checkFleet(invocation, options))),
-    );
 }

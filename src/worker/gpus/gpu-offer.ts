@@ -1,12 +1,26 @@
 /** Turns `--gpu` into the devices that a worker or an agent offers. */
 import type { Clock } from '../../base/time.ts';
 import type { GpuUse } from '../../node/services/host-load.ts';
-import type { Gpus } from '../../cli/terminal/arguments.ts';
-import { CommandError, EXIT } from '../../cli/terminal/exit.ts';
 import { type Device, hasMixedModels, usableDevices, usageOf } from './gpu-devices.ts';
 import { type Inventory, NvidiaSmi } from './nvidia-smi.ts';
 
+export interface Gpus {
+  readonly model: string;
+  readonly count: number;
+}
+
 export type GpuFlag = Gpus | 'auto';
+
+/** The requested GPUs cannot be offered. The message tells the user what to do. */
+export class GpuError extends Error {
+  override readonly name = 'GpuError';
+  readonly code: 'unavailable' | 'still-in-use';
+
+  constructor(code: GpuError['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
 
 export class GpuOffer {
   /** The devices that suit the flag, whether or not another worker has them. */
@@ -16,13 +30,13 @@ export class GpuOffer {
   readonly #smi: NvidiaSmi;
   readonly #inventory: Inventory;
 
-  /** @throws CommandError if the flag is `auto` and `nvidia-smi` lists no GPU. */
+  /** @throws GpuError if the flag is `auto` and `nvidia-smi` lists no GPU. */
   static async detect(flag: GpuFlag, env: NodeJS.ProcessEnv, clock: Clock): Promise<GpuOffer> {
     const smi = new NvidiaSmi(env, clock);
     const inventory = await smi.inventory();
     if (flag === 'auto' && inventory.cards.length === 0)
-      throw new CommandError(
-        EXIT.usage,
+      throw new GpuError(
+        'unavailable',
         `--gpu auto got no GPU from nvidia-smi: ${inventory.problem}; repair the driver, or name the GPUs, like --gpu 8xH100`,
       );
     return new GpuOffer(flag, env, smi, inventory);

@@ -10,9 +10,8 @@
  */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { pause } from '../../client/connection/deadlines.ts';
-import { CommandError, EXIT } from '../../cli/terminal/exit.ts';
 import { type Device, type DeviceId, overlaps } from './gpu-devices.ts';
-import type { GpuOffer } from './gpu-offer.ts';
+import { type GpuOffer, GpuError } from './gpu-offer.ts';
 import type { GpuRecord, GpuRecords, StoredRecord } from './gpu-records.ts';
 import { identify, isRunning, pidScope, type ProcessId } from '../processes/process-identity.ts';
 
@@ -50,7 +49,7 @@ export class GpuReservation {
 
   /**
    * Reserves free devices, and returns them when no command of an earlier worker uses them.
-   * @throws CommandError if other workers have all devices, or the wait exceeds `WAIT_MAX_MS`.
+   * @throws GpuError if other workers have all devices, or the wait exceeds `WAIT_MAX_MS`.
    */
   async acquire(): Promise<readonly Device[]> {
     const { offer } = this.#options;
@@ -120,8 +119,8 @@ export class GpuReservation {
     const pids = rivals.map(({ worker }) => worker.pid).join(', ');
     const others = `other workers on this machine (PID ${pids})`;
     if (this.#devices.length === 0)
-      throw new CommandError(
-        EXIT.usage,
+      throw new GpuError(
+        'unavailable',
         `${others} have all GPUs that this one may use; stop them, or divide the GPUs with --gpu or CUDA_VISIBLE_DEVICES`,
       );
     tell(`${others} leave only ${this.#devices.length} of ${offer.count} GPUs free`);
@@ -144,8 +143,8 @@ export class GpuReservation {
     const deadline = clock.monotonic() + WAIT_MAX_MS;
     while (!isDone()) {
       if (clock.monotonic() >= deadline)
-        throw new CommandError(
-          EXIT.finding,
+        throw new GpuError(
+          'still-in-use',
           `${obstacle} after ${WAIT_MAX_MS / 60_000} minutes; end the processes that ${records.directory}/quorate-gpus-*.json names`,
         );
       await pause(clock, RETRY_MS * (0.1 + random()));

@@ -11,7 +11,7 @@ import { withTimeout } from '../../base/deadline.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
 import { ignoreNotFound } from '../../log/store/directory.ts';
-import { formatDuration, formatSize } from '../../cli/terminal/layout.ts';
+import { formatDuration, formatSize } from '../../base/format.ts';
 import { type AttemptKey, findTail, folderNameOf, listFiles, readText } from './attempt-files.ts';
 import { AttemptWriter } from './attempt-writer.ts';
 import { FOLDER_BYTES, OutputRetention, SWEEP_MS } from './output-retention.ts';

@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { WorkFailure } from '../../client/client.ts';
-import { findJsonError } from '../../cli/terminal/arguments.ts';
+import { findJsonError } from '../output/exact-json.ts';
 import type { Line } from '../output/last-line.ts';
 import type { Redactor } from '../output/secrets.ts';
 

@@ -8,7 +8,6 @@ import { spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';
 import type { Writable } from 'node:stream';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Screen } from '../../cli/terminal/screen.ts';
 import { OutputBuffer } from '../output/output-buffer.ts';
 import { killProcess } from './process-family.ts';
 
@@ -30,11 +29,14 @@ const FLUSH_MS: Milliseconds = 5_000;
 /** The relay outlasts signals to the whole service, and resumes after a write error such as a full disk. */
 const RELAY = `trap '' TERM INT HUP; until cat; do [ $? = 1 ] && sleep 1 || exit; done`;
 
-export function openOutput(screen: Pick<Screen, 'stdout' | 'stderr'>, clock: Clock): WorkerOutput {
-  const out = openOutlet(screen.stdout, clock);
+export function openOutput(
+  streams: Record<'stdout' | 'stderr', Writable>,
+  clock: Clock,
+): WorkerOutput {
+  const out = openOutlet(streams.stdout, clock);
   // A shared relay keeps the order of lines on a terminal, and after `2>&1`.
-  const isShared = isSameFile(blockingFd(screen.stdout), blockingFd(screen.stderr));
-  const err = isShared ? { stream: out.stream } : openOutlet(screen.stderr, clock);
+  const isShared = isSameFile(blockingFd(streams.stdout), blockingFd(streams.stderr));
+  const err = isShared ? { stream: out.stream } : openOutlet(streams.stderr, clock);
   const tell = (line: string): void => stderr.print(line);
   const buffer = (name: string, { stream }: Outlet): OutputBuffer =>
     new OutputBuffer(stream, clock, (bytes) =>

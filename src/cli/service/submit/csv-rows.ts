@@ -1,6 +1,6 @@
 /** Reads the rows of a table. Its cells are text, so those of `config` get the type that they look like. */
 import { InvalidArgumentError } from 'commander';
-import { findJsonError } from '../../terminal/arguments.ts';
+import { findJsonError } from '../../../worker/output/exact-json.ts';
 import { type Column, describeUnknown, findColumn, type Spelling } from './columns.ts';
 import { type CsvRecord, splitTable, type Table } from './csv-records.ts';
 import { inferDateOrder } from './dates.ts';

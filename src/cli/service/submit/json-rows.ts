@@ -3,8 +3,8 @@
  * these after each other, as jq prints them.
  */
 import { describeSyntaxError } from '../../../base/json-errors.ts';
-import { findJsonError } from '../../terminal/arguments.ts';
 import { tryParseJson } from '../../../base/terminal-text.ts';
+import { findJsonError } from '../../../worker/output/exact-json.ts';
 import { describeUnknown, findColumn, type Spelling } from './columns.ts';
 import { type Faults, quote } from './faults.ts';
 import { buildRow, type Cell, isObject, type Row } from './rows.ts';
