@@ -16,6 +16,7 @@ import type { Story } from '../projections/why/story.ts';
 import { Addresses } from './connection/addresses.ts';
 import { AssignmentCalls, GroupCalls, LogCalls } from './calls/area-calls.ts';
 import { LockCalls } from './calls/lock-calls.ts';
+import type { Call, CallOptions, RequestsOptions } from './connection/call.ts';
 import type { WorkFilter } from './worker/capacity.ts';
 import { Calls, type ListOptions, type WriteOptions } from './calls/calls.ts';
 import { createChannel } from './connection/channel.ts';
@@ -25,15 +26,7 @@ import { type Environment, realEnvironment } from './connection/environment.ts';
 import { JobCalls } from './calls/job-calls.ts';
 import { Measuring } from './calls/measuring.ts';
 import type { WorkHandler } from './worker/reporting.ts';
-import {
-  type Call,
-  type CallOptions,
-  type Link,
-  createLink,
-  type Reply,
-  Requests,
-  type RequestsOptions,
-} from './connection/requests.ts';
+import { type Link, createLink, type Reply, Requests } from './connection/requests.ts';
 import { ResultFiles } from './worker/result-files.ts';
 import { NodeCalls } from './calls/node-calls.ts';
 import { OutputCalls } from './calls/output-calls.ts';
@@ -241,7 +234,8 @@ export function connect(urls: string | readonly string[], options?: ConnectOptio
 
 export { type ErrorCode, QuorateError } from './connection/errors.ts';
 export type { ListOptions, ReadOptions, WriteOptions } from './calls/calls.ts';
-export type { Call, CallOptions, Reply } from './connection/requests.ts';
+export type { Call, CallOptions } from './connection/call.ts';
+export type { Reply } from './connection/requests.ts';
 export {
   type WorkContext,
   type WorkEvent,
@@ -278,9 +272,15 @@ export type { Measuring } from './calls/measuring.ts';
 export type { SubscribeOptions } from './events/subscription.ts';
 export type { HeldJob } from './calls/area-calls.ts';
 export type { HeldLock } from './calls/lock-calls.ts';
-export type { ClaimRequest, Failure, HeldWork, WorkListing } from './calls/work-calls.ts';
+export type { ClaimRequest, Failure, HeldWork } from './calls/work-calls.ts';
 export type { Waited, WaitedItem, WaitOptions } from './calls/work-wait.ts';
-export type { BulkOptions, BulkOutcome, BulkSelection, WorkSelection } from './calls/work-bulk.ts';
+export type {
+  BulkOptions,
+  BulkOutcome,
+  BulkSelection,
+  WorkListing,
+  WorkSelection,
+} from './calls/work-bulk.ts';
 export type { Dependencies } from './calls/dependencies.ts';
 export type {
   Assignment,

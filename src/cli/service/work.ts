@@ -1,4 +1,5 @@
 /** Implements the `quorate work …` commands. */
+import type { WorkListing } from '../../client/calls/work-bulk.ts';
 import {
   type ClaimedWork,
   QuorateError,
@@ -6,7 +7,6 @@ import {
   type WriteOptions,
   type Written,
 } from '../../client/client.ts';
-import type { WorkListing } from '../../client/calls/work-calls.ts';
 import type { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { JsonObject } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';

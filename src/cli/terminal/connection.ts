@@ -6,7 +6,7 @@
  * retries are left to the client, because only the client tracks whether a command may have been applied.
  */
 import type { Command } from 'commander';
-import { type Client, connect, QuorateError, type ReadOptions } from '../../client/client.ts';
+import { type Client, connect, QuorateError } from '../../client/client.ts';
 import { isNeverSent } from '../../client/connection/failures.ts';
 import { assert } from '../../base/assert.ts';
 import type { Milliseconds } from '../../base/time.ts';
@@ -20,12 +20,13 @@ import {
   type OutputFlags,
   awaitAndPrint,
 } from './declare.ts';
-import type { Invocation, Screen } from './screen.ts';
+import type { Invocation } from './screen.ts';
 import { readAddress, readToken, unreachableError } from './node-address.ts';
 import { addPastOptions, type PastFlags, wantsPast } from './past-options.ts';
 import { inPast } from './past-service.ts';
 import { refusalError } from './refusal.ts';
 import type { Report } from './report.ts';
+import type { Service } from './service.ts';
 
 /** The timeout of a call, including retries. It is long enough for an election. */
 const TIMEOUT_MS: Milliseconds = 15_000;
@@ -35,17 +36,7 @@ const REQUEST_TIMEOUT_MS: Milliseconds = 30_000;
 /** The client needs an address, although nothing is sent to it. */
 const DIRECTORY_URL = 'http://directory.invalid';
 
-export interface Service {
-  readonly client: Client;
-  /** Options to pass to every call. Their signal aborts the call if no node is reachable. */
-  readonly call: Pick<
-    ReadOptions,
-    'signal' | 'timeoutMs' | 'retry' | 'at' | 'atTime' | 'onProgress'
-  >;
-  readonly screen: Screen;
-  /** The start time of the command, or with `--at` the time of that state, in ms since the epoch. */
-  readonly now: number;
-}
+export type { Service };
 
 export interface CommandContext {
   readonly invocation: Invocation;

@@ -1,7 +1,7 @@
 /** Points every read of a command at one earlier state, and tells the user which state that is. */
 import { realClock } from '../../base/real-clock.ts';
 import { awaitPast, pastQuery } from '../../client/connection/past.ts';
-import type { Service } from './connection.ts';
+import type { Service } from './service.ts';
 import type { OutputFlags } from './declare.ts';
 import { formatRelativeTime, formatTime } from './layout.ts';
 import type { PastFlags } from './past-options.ts';

@@ -1,6 +1,7 @@
 /** Shared request helpers for the typed client methods: commands, reads, paged lists and their options. */
+import type { Call, CallOptions } from '../connection/call.ts';
 import { checkOptions } from '../connection/checks.ts';
-import type { Call, CallOptions, CommandCall, Requests } from '../connection/requests.ts';
+import type { CommandCall, Requests } from '../connection/requests.ts';
 import { type PastOptions, pastQuery } from '../connection/past.ts';
 import { QuorateError } from '../connection/errors.ts';
 import type { Shortcut } from '../connection/shortcut.ts';

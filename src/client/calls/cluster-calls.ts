@@ -6,7 +6,8 @@ import type { Ready } from '../../api/responses/log.ts';
 import type { GroupRaftStatus, Membership, RaftStatus } from '../../api/responses/raft.ts';
 import type { Status } from '../../api/responses/service.ts';
 import type { Upgrade } from '../../api/responses/upgrade.ts';
-import type { Call, CallOptions, Requests } from '../connection/requests.ts';
+import type { Call, CallOptions } from '../connection/call.ts';
+import type { Requests } from '../connection/requests.ts';
 
 export class ClusterCalls {
   readonly #requests: Requests;

@@ -6,7 +6,6 @@ import { pause } from '../connection/deadlines.ts';
 import { QuorateError } from '../connection/errors.ts';
 import { shouldWorkerRetry } from '../connection/retry-policy.ts';
 import type { WorkItem } from './types.ts';
-import type { WorkCalls } from './work-calls.ts';
 
 /** The dependencies of an item by their ids. */
 export type Dependencies = Readonly<Record<string, Omit<WorkDependency, 'work_id'>>>;
@@ -17,7 +16,7 @@ const GONE = { status: null, result: null, error: null };
 /** @throws QuorateError if the item does not exist. */
 export async function readDependencies(
   calls: Calls,
-  get: WorkCalls['get'],
+  get: (work_id: string, options?: ReadOptions) => Promise<WorkItem | undefined>,
   work_id: string,
   options: ReadOptions | undefined,
 ): Promise<Dependencies> {
@@ -50,7 +49,7 @@ async function byId(dependencies: AsyncIterable<WorkDependency>): Promise<Depend
 }
 
 interface HandlerParts {
-  readonly work: Pick<WorkCalls, 'dependencies'>;
+  readonly work: { dependencies(work_id: string, options: ReadOptions): Promise<Dependencies> };
   readonly clock: Clock;
 }
 

@@ -1,4 +1,5 @@
 /** Client methods for fleet nodes. Each method sends one command or one read. */
+import type { CallOptions } from '../connection/call.ts';
 import {
   type Calls,
   type ListOptions,
@@ -6,7 +7,6 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './calls.ts';
-import type { CallOptions } from '../connection/requests.ts';
 import type {
   FleetNode,
   NodeReportResponse,

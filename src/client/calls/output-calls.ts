@@ -1,11 +1,12 @@
 /** Client methods that read the output of attempts from the workers that ran them. */
 import type { OutputPosition, WorkOutput } from '../../api/responses/output.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { CallOptions } from '../connection/call.ts';
 import { path } from './calls.ts';
 import { checkOptions } from '../connection/checks.ts';
 import { pause } from '../connection/deadlines.ts';
 import { QuorateError } from '../connection/errors.ts';
-import type { CallOptions, Requests } from '../connection/requests.ts';
+import type { Requests } from '../connection/requests.ts';
 import { isTransient } from '../connection/retry-policy.ts';
 
 export type { WorkOutput };

@@ -13,12 +13,11 @@ import {
   WAITING,
 } from '../../base/work-statuses.ts';
 import type { ItemRefusal } from '../../api/responses/parts.ts';
-import type { Calls } from './calls.ts';
+import type { CallOptions } from '../connection/call.ts';
+import type { Calls, ListOptions } from './calls.ts';
 import { checkOptions } from '../connection/checks.ts';
 import { QuorateError } from '../connection/errors.ts';
-import type { CallOptions } from '../connection/requests.ts';
 import type { WorkItem } from './types.ts';
-import type { WorkCalls } from './work-calls.ts';
 
 /** Selects items. An item must match every field that is given. */
 export interface WorkSelection {
@@ -36,6 +35,11 @@ export interface WorkSelection {
   readonly search?: string | undefined;
   /** Selects the items whose error contains exactly this text. */
   readonly error?: string | undefined;
+}
+
+export interface WorkListing extends WorkSelection {
+  /** `queue`, the default, lists by queue and then oldest first. The others list across queues by the time of adding. */
+  readonly order?: 'queue' | 'oldest' | 'newest' | undefined;
 }
 
 /** A selection without any filter needs `all: true`. */
@@ -95,7 +99,7 @@ const MOVED_ON: ReadonlySet<string> = new Set(['not-found', 'illegal-transition'
 
 /** @throws QuorateError if a call fails. The items changed until then stay changed; repeat the operation for the rest. */
 export async function changeAll(
-  work: Pick<WorkCalls, 'each'>,
+  work: { each(which: WorkListing, options: ListOptions): AsyncGenerator<WorkItem> },
   action: BulkAction,
   selection: BulkSelection,
   { dryRun, confirm, onProgress = () => undefined, ...options }: BulkOptions,
@@ -208,7 +212,7 @@ export function retryAction(
 /** Held items are cancelled one by one, because workers watch the log only for that command. */
 export function cancelAction(
   calls: Calls,
-  work: Pick<WorkCalls, 'cancel'>,
+  work: { cancel(work_id: string, reason?: string, options?: CallOptions): Promise<unknown> },
   reason: string | undefined,
 ): BulkAction {
   const cancelOne = (work_id: string, options: CallOptions): Promise<Result> =>

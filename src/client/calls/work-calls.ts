@@ -28,7 +28,7 @@ import {
   cancelAction,
   changeAll,
   retryAction,
-  type WorkSelection,
+  type WorkListing,
 } from './work-bulk.ts';
 import { type Waited, type WaitOptions, WorkWait } from './work-wait.ts';
 
@@ -67,11 +67,6 @@ export interface Failure {
   readonly retryable?: boolean;
   /** The delay before the next attempt. */
   readonly delay_seconds?: number;
-}
-
-export interface WorkListing extends WorkSelection {
-  /** `queue`, the default, lists by queue and then oldest first. The others list across queues by the time of adding. */
-  readonly order?: 'queue' | 'oldest' | 'newest' | undefined;
 }
 
 function queryOf({ status, ...others }: WorkListing) {

@@ -7,10 +7,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Milliseconds } from '../../base/time.ts';
 import type { Socket } from './environment.ts';
-import { toQuorateError, tryParseJson } from './failures.ts';
+import { toQuorateError, tryParseJson, connectionEndedError } from './failures.ts';
 import { CONNECT_MS, DECLINED, NodeConnection } from './node-connection.ts';
 import type { Message } from './stream.ts';
-import { connectionEndedError } from '../events/subscription.ts';
 import { type Attempt, jsonOverHttp, type Transport, type TransportOptions } from './transport.ts';
 
 /** A websocket is closed after it has been idle for one to two of these periods. */

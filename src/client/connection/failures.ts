@@ -94,3 +94,7 @@ export function tryParseJson(text: string): unknown {
     return undefined;
   }
 }
+
+export function connectionEndedError(url: string): QuorateError {
+  return new QuorateError({ code: 'unreachable', detail: `${url} ended the connection` });
+}

@@ -1,8 +1,8 @@
 /** Repeats a read of the past while the node rebuilds the state. It stays with that node, where the work is done. */
 import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { CallOptions } from './call.ts';
 import { pause } from './deadlines.ts';
 import { QuorateError } from './errors.ts';
-import type { CallOptions } from './requests.ts';
 import { TIMEOUT_MS_MAX } from './retrying-call.ts';
 
 /** How long the node holds a request before it reports progress. */

@@ -13,21 +13,14 @@
  */
 import { LruMap } from '../../base/lru-map.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import type { Addresses } from './addresses.ts';
+import type { Call, CallOptions, RequestsOptions } from './call.ts';
 import { QuorateError } from './errors.ts';
 import { toQuorateError } from './failures.ts';
 import { awaitPast, type PastOptions } from './past.ts';
 import type { Shortcut } from './shortcut.ts';
 import { isTransient } from './retry-policy.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
-import {
-  jsonOverHttp,
-  type Method,
-  type Reply,
-  replyOverHttp,
-  type Transport,
-  type TransportOptions,
-} from './transport.ts';
+import { jsonOverHttp, type Reply, replyOverHttp, type Transport } from './transport.ts';
 import { RetryingCall } from './retrying-call.ts';
 import { pause, DeadlineError, OvertakenError } from './deadlines.ts';
 
@@ -38,34 +31,6 @@ const GROUPS_MAX = 1000;
 /** The timeout for opening a session. Commands wait for the session, and use ordinary keys after a timeout. */
 const OPEN_MS: Milliseconds = 5_000;
 
-/** Options that every call accepts. */
-export interface CallOptions {
-  /** Aborts the call. A write that was already sent may still be applied. */
-  readonly signal?: AbortSignal | undefined;
-  /** The timeout of the call, including retries. */
-  readonly timeoutMs?: Milliseconds | undefined;
-  /**
-   * If `false`, the first response is final, even if it is a transient error. The next address is tried only if a node
-   * does not respond, and each address is tried at most once. Use this to query one specific node, or to implement your
-   * own retries.
-   */
-  readonly retry?: boolean | undefined;
-}
-
-type QueryValue = string | number | boolean | undefined;
-
-export interface Call {
-  readonly method: Method;
-  readonly path: string;
-  readonly query?: Readonly<Record<string, QueryValue>>;
-  readonly body?: unknown;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** How long the node may hold the request while it waits for new data (long polling). */
-  readonly waitMs?: Milliseconds | undefined;
-  /** True if the route takes no idempotency key. Such a call is not retried once it may have been applied. */
-  readonly isKeyless?: boolean;
-}
-
 /** A call that proposes exactly one command. */
 export interface CommandCall extends Call {
   /** The target group, or undefined for `main`. */
@@ -73,11 +38,6 @@ export interface CommandCall extends Call {
   readonly shortcut?: Shortcut | undefined;
   /** Called with the idempotency key if the call ends with an unknown outcome, so that the caller can retry it. */
   readonly onUnknown?: ((key: string) => void) | undefined;
-}
-
-export interface RequestsOptions extends TransportOptions {
-  readonly addresses: Addresses;
-  readonly timeoutMs: Milliseconds;
 }
 
 /** The state that clients of one cluster can share. */

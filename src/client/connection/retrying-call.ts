@@ -1,10 +1,10 @@
 /** One call with all its attempts. Decides whether and when to retry, and which error the caller gets. */
 import type { Clock, Milliseconds } from '../../base/time.ts';
+import type { Call, CallOptions, RequestsOptions } from './call.ts';
 import { checkHeaders, serializeBody } from './checks.ts';
 import { QuorateError } from './errors.ts';
 import { isNeverSent } from './failures.ts';
 import { encodeProposal, type Shortcut } from './shortcut.ts';
-import type { Call, CallOptions, RequestsOptions } from './requests.ts';
 import { Backoff, isTransient } from './retry-policy.ts';
 import type { Attempt } from './transport.ts';
 import { DeadlineError } from './deadlines.ts';

@@ -8,9 +8,10 @@
  * ```
  */
 import type { Milliseconds } from '../../base/time.ts';
+import type { RequestsOptions } from '../connection/call.ts';
 import { checkOptions } from '../connection/checks.ts';
 import { parseProblem, QuorateError } from '../connection/errors.ts';
-import type { RequestsOptions } from '../connection/requests.ts';
+import { connectionEndedError } from '../connection/failures.ts';
 import { Backoff, isTransientError } from '../connection/retry-policy.ts';
 import type { Message, StreamAddress } from '../connection/stream.ts';
 import { formatQuery } from '../connection/retrying-call.ts';
@@ -97,10 +98,6 @@ async function* entriesFrom(
     // The node may close the connection while the caller is busy. That time does not count toward the timeout.
     reconnects.served();
   }
-}
-
-export function connectionEndedError(url: string): QuorateError {
-  return new QuorateError({ code: 'unreachable', detail: `${url} ended the connection` });
 }
 
 /** Tracks the subscriber's position in the log as messages arrive. */

@@ -6,11 +6,11 @@
  * shows whether an earlier attempt was applied, which an idempotency key does only for ten minutes.
  */
 import type { Clock } from '../../base/time.ts';
+import type { CallOptions } from '../connection/call.ts';
 import { isItemOf, readItem } from './claim-identity.ts';
 import { QuorateError } from '../connection/errors.ts';
 import { isLeaseLost } from './lease.ts';
 import { isInvalid, NewerField } from './newer-field.ts';
-import type { CallOptions } from '../connection/requests.ts';
 import type { FinishedResult } from './result-files.ts';
 import { shouldWorkerRetry } from '../connection/retry-policy.ts';
 import type { WorkItem } from '../calls/types.ts';

@@ -12,11 +12,11 @@ import type { Addresses } from '../connection/addresses.ts';
 import { type Fallback, OLDER_NODE_MS, sendOver } from '../connection/channel.ts';
 import { DeadlineError, OvertakenError } from '../connection/deadlines.ts';
 import type { Environment, Socket } from '../connection/environment.ts';
+import { connectionEndedError } from '../connection/failures.ts';
 import { NodeConnection } from '../connection/node-connection.ts';
 import type { WorkEvent } from './reporting.ts';
 import { isTransientError } from '../connection/retry-policy.ts';
 import { type Message, readMessages, type StreamAddress } from '../connection/stream.ts';
-import { connectionEndedError } from '../events/subscription.ts';
 import {
   type Attempt,
   jsonOverHttp,
