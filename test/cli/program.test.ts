@@ -186,3 +186,8 @@ describe('layout', () => {
     expect([truncateToWidth('abc', 3), truncateToWidth('abcd', 3)]).toEqual(['abc', 'ab…']);
   });
 });
+
+test('the help lists each command with the usage that its family declares', async () => {
+  // An unknown first word loads every family.
+  expect(await quorate(['--help'])).toEqual(await quorate(['unknown', '--help']));
+});

@@ -29,7 +29,6 @@ type BackupFlags = ConnectionFlags & OutputFlags & { readonly dataDir?: string }
 
 function addBackup(program: Command, invocation: Invocation, ends: ExitCallback): void {
   addConnectionOptions(program.command('backup'), invocation)
-    .description('copy the logs of a running cluster or a stopped node to one file, and verify it')
     .argument('<file>')
     .addOption(
       new Option('--data-dir <directory>', 'read the directory of a stopped node').conflicts('url'),
@@ -54,13 +53,12 @@ function addBackup(program: Command, invocation: Invocation, ends: ExitCallback)
 function addRestore(program: Command, invocation: Invocation, ends: ExitCallback): void {
   program
     .command('restore')
-    .description('found a new cluster from a backup file')
     .argument('<file>')
     .requiredOption('--data-dir <directory>', 'new data directory; it must be empty or not exist')
     .option(
       '--node-id <name>',
       'name of the node that will use the directory',
-      (text: string) => schemaParser(identifier)(text),
+      schemaParser(identifier),
       hostname(),
     )
     .addOption(outputOption())
@@ -79,7 +77,6 @@ nodes with empty directories. Old members that return are stopped. See docs/how-
 function addRecover(program: Command, invocation: Invocation, ends: ExitCallback): void {
   program
     .command('recover')
-    .description('make a new cluster of the directory of a survivor, if the majority is lost')
     .requiredOption(
       '--data-dir <directory>',
       'directory of the stopped survivor; it is not changed',
@@ -100,7 +97,6 @@ that it set aside. The current state stays. The exit code is 1 if a member still
 
 function addForget(program: Command, invocation: Invocation, ends: ExitCallback): void {
   addConnectionOptions(program.command('forget'), invocation)
-    .description('erase the whole history from the files of each node in --url')
     .option('--group <name>', 'group whose history is erased (default: main)')
     .requiredOption('--yes', 'confirm that the history is given up')
     .addHelpText('after', ABOUT_FORGET)

@@ -41,7 +41,6 @@ type ClusterFlags = Omit<ClusterOptions, 'nodes'> & OutputFlags & { readonly nod
 function addCluster(program: Command, invocation: Invocation, ends: ExitCallback): void {
   program
     .command('cluster')
-    .description('run a cluster of several nodes on this machine, each as its own process')
     .addOption(new Option('--nodes <count>', 'number of nodes').choices(SIZES).default('3'))
     .option(
       '--dir <directory>',
@@ -75,9 +74,7 @@ async function loadAndRunCluster(
 }
 
 function addRaft(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  const raft = program
-    .command('raft')
-    .description('show and control replication: leader, followers, snapshots');
+  const raft = program.command('raft');
   addConnectionOptions(raft.command('status'), invocation)
     .description('show the leader, how far each follower is behind, and the last election')
     .option('--group <name>', 'group to show; a resting group is woken for it (default: main)')
@@ -113,7 +110,7 @@ function addRaft(program: Command, invocation: Invocation, ends: ExitCallback): 
 type SetVotersFlags = ConnectionFlags & OutputFlags & { readonly learners?: readonly string[] };
 
 function addVoters(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  const voters = program.command('voters').description('show and set the voters');
+  const voters = program.command('voters');
   addConnectionOptions(voters.command('show'), invocation)
     .description('list the voters and learners with their addresses')
     .addHelpText('after', formatExamples('quorate voters show', 'quorate voters show -o json'))

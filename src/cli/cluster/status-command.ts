@@ -15,7 +15,6 @@ import { showStatus } from './status.ts';
 
 export function addStatus(program: Command, invocation: Invocation, ends: ExitCallback): void {
   addConnectionOptions(program.command('status'), invocation)
-    .description('show the state of a running node')
     .addHelpText(
       'after',
       formatExamples('quorate status', 'quorate status --url http://127.0.0.1:8770 -o json'),
@@ -34,7 +33,6 @@ export function addCheckCommand(
   ends: ExitCallback,
 ): void {
   addConnectionOptions(program.command('check'), invocation)
-    .description('check the health of the fleet; exits with 1 if a check fails')
     .option('--min-peers <count>', 'least number of alive nodes', parseWholeNumber, PEERS_MIN)
     .option(
       '--expect <names>',

@@ -16,30 +16,28 @@ import { parseResponse } from '../terminal/node-address.ts';
 import type { Report } from '../terminal/report.ts';
 import { withNode } from '../terminal/connection.ts';
 
-/** A function, so that declaring the commands does not load zod. */
-const upgradeSchema = () =>
-  z.object({
-    rules_version: z.number(),
-    supported: z.number().nullable(),
-    behind: z.array(z.string()),
-    finishes_at: z.number().nullable(),
-    nodes: z.array(
-      z.object({
-        node_id: z.string(),
-        part: z.string(),
-        rules_version: z.number().nullable(),
-        build: z.string().nullable(),
-      }),
-    ),
-  });
-type Upgrade = z.output<ReturnType<typeof upgradeSchema>>;
+const UPGRADE = z.object({
+  rules_version: z.number(),
+  supported: z.number().nullable(),
+  behind: z.array(z.string()),
+  finishes_at: z.number().nullable(),
+  nodes: z.array(
+    z.object({
+      node_id: z.string(),
+      part: z.string(),
+      rules_version: z.number().nullable(),
+      build: z.string().nullable(),
+    }),
+  ),
+});
+type Upgrade = z.output<typeof UPGRADE>;
 
 export function addUpgradeCommands(
   program: Command,
   invocation: Invocation,
   ends: ExitCallback,
 ): void {
-  const upgrade = program.command('upgrade').description('upgrade a cluster node by node');
+  const upgrade = program.command('upgrade');
   addConnectionOptions(upgrade.command('status'), invocation)
     .description('show the rules version in force, and the newest one that each node supports')
     .addHelpText(
@@ -72,7 +70,7 @@ function finishUpgrade(invocation: Invocation, asking: ConnectionFlags): Promise
 }
 
 function reportOf(screen: Screen, data: unknown): Report {
-  const upgrade = parseResponse(upgradeSchema(), data);
+  const upgrade = parseResponse(UPGRADE, data);
   const titles = ['NODE', 'PART', 'BUILD', 'RULES'].map((title) => screen.paint('dim', title));
   const rows = upgrade.nodes.map(({ node_id, part, build, rules_version }) => [
     node_id,

@@ -21,7 +21,6 @@ The exit code is that of the command, 75 if the lock was not acquired in time, o
 export function addLockCommand(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const lock = program
     .command('lock')
-    .description('run a command while holding a lock')
     .argument('<name>', 'name of the lock')
     .argument('[command...]', 'command to run, after --')
     .usage('[options] <name> -- <command...>');

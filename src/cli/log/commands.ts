@@ -62,7 +62,7 @@ function addRangeOptions(command: Command): Command {
 }
 
 export function addLogCommands(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  const log = program.command('log').description('read, check, replay and copy a log');
+  const log = program.command('log');
   addStat(log, invocation, ends);
   addFollow(log, invocation, ends);
   addDump(log, invocation, ends);
@@ -194,7 +194,9 @@ function addExport(log: Command, invocation: Invocation, ends: ExitCallback): vo
   addRangeOptions(addLogOptions(log.command('export'), invocation))
     .description('copy the log, as lines of JSON or as stored bytes')
     .addOption(
-      new Option('--format <format>', 'form of the copy').choices(EXPORT_FORMATS).default('ndjson'),
+      new Option('--format <format>', 'form of the copy')
+        .choices(EXPORT_FORMATS)
+        .default('ndjson'),
     )
     .option('--out <file>', 'file to write (default: stdout)')
     .option('--resume', 'continue an interrupted export, or add what is new since the last one')

@@ -14,7 +14,7 @@ import { type ConfigOptions, SETTING_FLAGS, showConfig } from './config.ts';
 import type { ProbeKind } from './probe.ts';
 
 export function addStart(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  withSettings(program.command('start').description('run a node until it is stopped'))
+  withSettings(program.command('start'))
     .addHelpText(
       'after',
       formatExamples(
@@ -36,7 +36,6 @@ async function loadAndStart(invocation: Invocation, options: ConfigOptions): Pro
 
 export function addProbe(program: Command, invocation: Invocation, ends: ExitCallback): void {
   withSettings(program.command('probe'))
-    .description('check the node that runs with these settings on this machine; needs no token')
     .addArgument(new Argument('[check]').choices(['ready', 'live']).default('ready'))
     .addHelpText(
       'after',
@@ -49,11 +48,7 @@ export function addProbe(program: Command, invocation: Invocation, ends: ExitCal
 }
 
 export function addConfig(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  withSettings(
-    program
-      .command('config')
-      .description('list all settings with their values and where they come from'),
-  )
+  withSettings(program.command('config'))
     .addOption(outputOption())
     .addHelpText(
       'after',
@@ -65,7 +60,7 @@ export function addConfig(program: Command, invocation: Invocation, ends: ExitCa
 }
 
 export function addEtcd(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  const etcd = program.command('etcd').description('check the etcd of the mode etcd');
+  const etcd = program.command('etcd');
   withSomeSettings(etcd.command('check'), (name) => name.startsWith('ETCD_'))
     .description('try members, rights, request size, alarms and space with the settings of a node')
     .addOption(outputOption())

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { get as getHttp, type IncomingMessage } from 'node:http';
 import { get as getHttps } from 'node:https';
-import { isIP } from 'node:net';
+import { isIPv6 } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Config } from '../../config/config.ts';
 import { readNodeFile } from '../../log/store/node-file.ts';
@@ -50,8 +50,7 @@ export async function ownUrl({ host, port, http: { tls }, dataDir }: Config): Pr
 
 function localHost(listening: string): string {
   const host = LOOPBACK[listening] ?? listening;
-  // Unlike `isIPv6`, this compiles no large regular expression for an IPv4 address.
-  return isIP(host) === 6 ? `[${host}]` : host;
+  return isIPv6(host) ? `[${host}]` : host;
 }
 
 async function chosenPort(dataDir: string): Promise<string> {

@@ -23,7 +23,6 @@ function parsePositiveDelay(text: string): number {
 export function addSupervise(program: Command, invocation: Invocation, ends: ExitCallback): void {
   program
     .command('supervise')
-    .description('run a node, and restart it if its process ends or /health keeps failing')
     .argument('<command...>', 'the command that starts the node, after --')
     .option(
       '--grace <duration>',
@@ -59,7 +58,6 @@ export function addRollingRestart(
 ): void {
   const command = program
     .command('rolling-restart')
-    .description('restart the voters one at a time, then the learners and machines in parallel')
     .requiredOption(
       '--command <script>',
       'shell command that restarts one machine; it gets NODE_ID, NODE_HOST and NODE_ROLE',

@@ -33,12 +33,11 @@ export function addTokenCommands(
 ): void {
   program
     .command('token')
-    .description('access tokens for clients of a node')
     .command('new')
     .description('make a token, and print the entry to add to the file that AUTH_TOKENS_FILE names')
     .addOption(
       new Option('--actor <name>', 'name of the client; log entries record it').argParser(
-        nameReader('An actor', () => ACTOR),
+        nameReader('An actor', ACTOR),
       ),
     )
     .addOption(
@@ -50,7 +49,7 @@ export function addTokenCommands(
       new Option(
         '--node <name>',
         'instead of a role: claim, finish and report only as this machine, and read only its items',
-      ).argParser(nameReader('The name of a machine', () => NODE_NAME)),
+      ).argParser(nameReader('The name of a machine', NODE_NAME)),
     )
     .addOption(outputOption())
     .addHelpText(
@@ -66,10 +65,9 @@ export function addTokenCommands(
     );
 }
 
-/** The schema is loaded only if the option is given. */
-function nameReader(subject: string, schema: () => z.ZodType<string>): (text: string) => string {
+function nameReader(subject: string, schema: z.ZodType<string>): (text: string) => string {
   return (text) => {
-    const read = schema().safeParse(text);
+    const read = schema.safeParse(text);
     if (read.success) return read.data;
     throw new InvalidArgumentError(`${subject} ${read.error.issues[0]?.message}.`);
   };

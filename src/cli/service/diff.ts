@@ -33,7 +33,6 @@ interface DiffFlags extends ConnectionFlags, OutputFlags, ListFlags, PastFlags {
 
 export function addDiffCommand(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const command = addListOptions(program.command('diff'))
-    .description('show what differs between two moments: items, locks, machines, jobs and more')
     .requiredOption('--from <when>', `the first state: ${INSTANT_FORMS}`, parseInstant)
     .option('--to <when>', 'the second state (default: the newest)', parseInstant)
     .option('--table <name>', 'only rows of this table, such as work, locks or nodes')

@@ -20,9 +20,7 @@ export function addGroupCommands(
   invocation: Invocation,
   ends: ExitCallback,
 ): void {
-  const groups = program
-    .command('groups')
-    .description('create, seal and list groups: logs of their own for jobs and gates');
+  const groups = program.command('groups');
   for (const declare of [addWriteCommands, addListCommands]) declare(groups, { invocation, ends });
 }
 

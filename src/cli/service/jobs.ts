@@ -42,9 +42,7 @@ const STATUSES = [
 ] as const satisfies readonly Job['status'][];
 
 export function addJobCommands(program: Command, invocation: Invocation, ends: ExitCallback): void {
-  const jobs = program
-    .command('jobs')
-    .description('submit and show jobs across datacenters, and claim them for gates and managers');
+  const jobs = program.command('jobs');
   for (const declare of [addReadCommands, addSubmitCommands, addCancelCommand, addClaimCommands])
     declare(jobs, { invocation, ends });
   for (const command of jobs.commands)

@@ -37,9 +37,7 @@ export function addNodeCommands(
   invocation: Invocation,
   ends: ExitCallback,
 ): void {
-  const nodes = program
-    .command('nodes')
-    .description('list the machines of the fleet, and take them out of service');
+  const nodes = program.command('nodes');
   for (const declare of [addList, addShow, addDraining, addUnbench])
     declare(nodes, { invocation, ends });
 }

@@ -26,7 +26,7 @@ export function addResourceCommands(
 }
 
 function addQueues(program: Command, surroundings: CommandContext): void {
-  const queues = program.command('queues').description('list, pause and resume queues of work');
+  const queues = program.command('queues');
   const list = addListOptions(queues.command('list'))
     .description('list queues with their contents')
     .addHelpText('after', formatExamples('quorate queues list'));
@@ -73,7 +73,7 @@ async function resumeQueue(service: Service, writing: WriteFlags, queue: string)
 }
 
 function addLocks(program: Command, surroundings: CommandContext): void {
-  const locks = program.command('locks').description('list, show, acquire and release locks');
+  const locks = program.command('locks');
   const list = addListOptions(locks.command('list'))
     .description('list the locks that are not free')
     .option('--owner <name>', 'only locks of this owner')
@@ -214,7 +214,6 @@ const STATUSES = ['assigned', 'running', 'completed', 'failed'] as const;
 
 function addAssignments(program: Command, surroundings: CommandContext): void {
   const command = addListOptions(program.command('assignments'))
-    .description('list job assignments')
     .addOption(new Option('--status <status>', 'only jobs in this status').choices(STATUSES))
     .option('--node <name>', 'only jobs of this node')
     .addHelpText('after', formatExamples('quorate assignments --status running'));

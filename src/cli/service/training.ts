@@ -32,9 +32,7 @@ export function addTrainingCommands(
   invocation: Invocation,
   ends: ExitCallback,
 ): void {
-  const training = program
-    .command('training')
-    .description('report games, and see when models are trained');
+  const training = program.command('training');
   for (const declare of [addReading, addWriting]) declare(training, { invocation, ends });
 }
 

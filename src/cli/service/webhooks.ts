@@ -34,7 +34,7 @@ export function addWebhookCommands(
   invocation: Invocation,
   ends: ExitCallback,
 ): void {
-  const webhooks = program.command('webhooks').description('have events posted to other services');
+  const webhooks = program.command('webhooks');
   for (const declare of [addReading, addPut, addOperating]) declare(webhooks, { invocation, ends });
 }
 

@@ -31,7 +31,6 @@ function parseKind(word: string): SubjectKind {
 
 export function addWhyCommand(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const command = addListOptions(program.command('why'))
-    .description('tell what happened to an item, a lock, a job, an assignment or a machine')
     .argument(
       '<kind>',
       'work, lock, job, assignment, machine, queue, or another kind of subject',

@@ -33,7 +33,7 @@ export function addWorkCommands(
   invocation: Invocation,
   ends: ExitCallback,
 ): void {
-  const work = program.command('work').description('add, claim, finish and look up items of work');
+  const work = program.command('work');
   const surroundings = { invocation, ends };
   for (const declare of [declareAdd, claim, finish, list, declareWait, addLogsCommand, operate])
     declare(work, surroundings);

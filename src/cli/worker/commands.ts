@@ -39,7 +39,6 @@ export function addWorkerCommand(
 ): void {
   const worker = program
     .command('worker')
-    .description('claim work and run a command for each item')
     .argument('<command...>', 'command to run, after --')
     .option('--as <node>', 'name of this node (default: the host name)')
     .option('--queue <names>', 'queues (default: default)', parseNames)
@@ -128,7 +127,6 @@ export function addAgentCommand(
 ): void {
   const agent = program
     .command('agent')
-    .description('report this machine and its load to the fleet')
     .requiredOption(
       '--join <addresses>',
       'nodes to report to, with commas between them',
@@ -162,12 +160,12 @@ function addGossipOptions(command: Command): void {
     .option(
       '--swim-port <port>',
       `UDP and TCP port for gossip (default: ${SWIM_PORT}, or a free one)`,
-      (text) => schemaParser(MEMBERSHIP_SETTINGS.SWIM_PORT.schema)(text),
+      schemaParser(MEMBERSHIP_SETTINGS.SWIM_PORT.schema),
     )
     .option(
       '--relay-peers <addresses>',
       'nodes that relay gossip to a machine that can only dial out',
-      (text) => schemaParser(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema)(text),
+      schemaParser(MEMBERSHIP_SETTINGS.RELAY_PEERS.schema),
     )
     .option('--show-members', 'print each change of a member that gossip reports');
 }
