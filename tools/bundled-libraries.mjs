@@ -10,7 +10,15 @@ import { join } from 'node:path';
 const INSIDE = ['commander', 'zod', 'ipaddr.js'];
 
 /** Modules that many commands import but few use. Each is loaded when one of its exports is first read. */
-const ON_FIRST_USE = ['@datadog/sketches-js', 'cli-progress', 'ws', 'node:child_process'];
+const ON_FIRST_USE = [
+  '@datadog/sketches-js',
+  'cli-progress',
+  'ws',
+  'node:child_process',
+  'node:http',
+  'node:https',
+  'node:tls',
+];
 
 /** Defines `require` in an ES module. */
 export const REQUIRE = `const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);`;

@@ -1,5 +1,5 @@
 /**
- * Opens connections through an HTTP or HTTPS proxy. This module is loaded only when a proxy is used.
+ * Opens connections through an HTTP or HTTPS proxy.
  *
  * A connection is a CONNECT tunnel. Many proxies allow tunnels only to port 443, so a plain HTTP request whose tunnel is
  * refused is sent to the proxy in absolute form instead (RFC 9112, section 3.2.2).

@@ -3,6 +3,7 @@ import type { EventEmitter } from 'node:events';
 import type { connect, Socket } from 'node:net';
 import { callbackify } from 'node:util';
 import type { ProxyChoice } from './env-proxy.ts';
+import { openTunnel } from './proxy-tunnel.ts';
 import type { Milliseconds } from './time.ts';
 
 interface Dialing<Websocket> {
@@ -23,7 +24,6 @@ export function dialThrough<Websocket extends EventEmitter>(
   const closed = new AbortController();
   const tunnel = { proxy, url: new URL(url), timeout, signal: closed.signal };
   const open = callbackify(async (): Promise<Socket> => {
-    const { openTunnel } = await import('./proxy-tunnel.ts');
     return (await openTunnel(tunnel)).setTimeout(timeout);
   });
   const createConnection = (_options: unknown, done: Parameters<typeof open>[0]): void =>

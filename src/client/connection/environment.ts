@@ -7,6 +7,7 @@ import { type ProxyChoice, readProxyChoice } from '../../base/env-proxy.ts';
 import { dialThrough } from '../../base/proxy-websocket.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { realClock } from '../../base/real-clock.ts';
+import { createFetch } from './http-fetch.ts';
 
 /**
  * The subset of a websocket that the client uses. Declared here so that programs that import the client do not need the
@@ -43,10 +44,7 @@ export interface Environment {
 /** Returns HTTP and websockets that use the chosen proxies. Without a choice, HTTP is Node's own `fetch`. */
 export function networkWith(choose: ProxyChoice | undefined): Pick<Environment, 'fetch' | 'dial'> {
   return {
-    fetch:
-      choose === undefined
-        ? (...request) => fetch(...request)
-        : async (...request) => (await import('./http-fetch.ts')).fetchThrough(choose, ...request),
+    fetch: choose === undefined ? (...request) => fetch(...request) : createFetch(choose),
     dial: (url, options) =>
       dialThrough(choose, {
         url,

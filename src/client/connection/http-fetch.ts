@@ -1,33 +1,80 @@
 /**
- * The part of `fetch` that the client uses, for a process with a proxy in its environment. It also sends the requests
- * that bypass the proxy, because the `fetch` of newer Node versions would choose a proxy again, by other rules.
+ * The part of `fetch` that the client and the command line use, on `node:http`. It reads whole responses, and does not
+ * follow redirects. It uses neither Node's `fetch` nor its global agents, because newer Node versions let those choose a
+ * proxy by other rules.
  */
 import { once } from 'node:events';
-import { type IncomingMessage, request as http } from 'node:http';
-import { request as https } from 'node:https';
-import { buffer } from 'node:stream/consumers';
+import http, {
+  type Agent,
+  type ClientRequest,
+  type IncomingMessage,
+  type RequestOptions,
+} from 'node:http';
+import https from 'node:https';
+import type { Socket } from 'node:net';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
 import { isSecure, type ProxyChoice, ProxyError } from '../../base/env-proxy.ts';
 import { openRoute, type ProxyRoute } from '../../base/proxy-tunnel.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { DeadlineError } from './deadlines.ts';
 
-/** The same as the connect timeout of `fetch`. */
-const TUNNEL_MS: Milliseconds = 10_000;
-const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
+/** The connect timeout of `fetch`. Its error code tells the client that the request was not sent. */
+const CONNECT_MS: Milliseconds = 10_000;
+const CONNECT_TIMEOUT = 'UND_ERR_CONNECT_TIMEOUT';
 
-/** Sends a request on a connection of its own, and reads the whole response. Redirects are not followed. */
-export async function fetchThrough(
-  choose: ProxyChoice,
-  ...[input, init]: Parameters<typeof fetch>
-): Promise<Response> {
-  const request = new Request(input, init);
-  // The signal of a Request stops following the caller's signal once the Request is garbage-collected.
-  const signal = init?.signal ?? request.signal;
-  try {
-    return await send(choose, request, signal);
-  } catch (error) {
-    throw failureOf(error, signal);
-  }
+type HeaderValues = Readonly<Record<string, string>>;
+
+/** Options for requests that pass no proxy. A request through a proxy always has a connection of its own. */
+interface DirectOptions {
+  /** How long an idle connection stays open. By default, connections are not reused. */
+  readonly idleMs?: Milliseconds;
+  readonly headers?: HeaderValues;
+}
+
+/** The options that the client passes to `fetch`. */
+interface Outgoing {
+  readonly method?: string;
+  readonly headers?: HeaderValues;
+  readonly body?: string;
+  readonly signal: AbortSignal;
+}
+
+type Route = Omit<ProxyRoute, 'options'> & { readonly options: RequestOptions };
+
+export function createFetch(
+  choose: ProxyChoice | undefined,
+  direct: DirectOptions = {},
+): typeof fetch {
+  const routeDirectly = createDirectRouter(direct);
+  const findRoute = async (url: URL, { signal }: Outgoing): Promise<Route> => {
+    const proxy = choose?.(url);
+    return proxy === undefined
+      ? routeDirectly(url)
+      : openRoute({ proxy, url, timeout: CONNECT_MS, signal });
+  };
+  return async (input, init) => {
+    const url = new URL(input as string | URL);
+    const outgoing = { signal: new AbortController().signal, ...init } as Outgoing;
+    try {
+      return await send(url, outgoing, await findRoute(url, outgoing));
+    } catch (error) {
+      throw failureOf(error, outgoing.signal);
+    }
+  };
+}
+
+function createDirectRouter({ idleMs, headers = {} }: DirectOptions): (url: URL) => Route {
+  const agents: Record<string, Agent> = {};
+  const pooling = idleMs === undefined ? {} : { keepAlive: true, timeout: idleMs };
+  return (url) => {
+    const agent = (agents[url.protocol] ??= new (protocolOf(url).Agent)(pooling));
+    return { options: { agent }, headers };
+  };
+}
+
+function protocolOf(url: URL): typeof http | typeof https {
+  return isSecure(url) ? https : http;
 }
 
 /** Returns the abort reason as `fetch` does, unless the deadline passed while waiting for the proxy. */
@@ -36,30 +83,26 @@ function failureOf(error: unknown, { aborted, reason }: AbortSignal): unknown {
   return aborted && !isLateProxy ? reason : error;
 }
 
-async function send(choose: ProxyChoice, request: Request, signal: AbortSignal): Promise<Response> {
-  const url = new URL(request.url);
-  const body = Buffer.from(await request.arrayBuffer());
-  const proxy = choose(url);
-  const route = proxy && (await openRoute({ proxy, url, timeout: TUNNEL_MS, signal }));
-  const sent = (isSecure(url) ? https : http)(url, { ...optionsOf(request, body, route), signal });
+async function send(
+  url: URL,
+  { body = '', ...outgoing }: Outgoing,
+  route: Route,
+): Promise<Response> {
+  // Node sends the body of a DELETE without a length unless it is given.
+  const length = body === '' ? {} : { 'content-length': Buffer.byteLength(body) };
+  const headers = { ...outgoing.headers, ...route.headers, ...length };
+  const sent = protocolOf(url).request(url, { ...outgoing, ...route.options, headers });
   // An error after the response has begun also fails the reading of its body.
   sent.on('error', () => undefined);
+  if ('agent' in route.options) sent.once('socket', (socket) => limitConnecting(sent, socket));
   const [response] = (await once(sent.end(body), 'response')) as [IncomingMessage];
-  const bytes = await buffer(response);
-  if (route !== undefined) rejectProxyResponse(route, response);
-  return toResponse(response, bytes);
-}
-
-function optionsOf({ method, headers }: Request, { length }: Buffer, route?: ProxyRoute) {
-  // Node sends the body of a DELETE without a length unless it is given.
-  const own = { ...Object.fromEntries(headers), ...(length > 0 && { 'content-length': length }) };
-  return route === undefined
-    ? { method, headers: own, agent: false }
-    : { method, headers: { ...own, ...route.headers }, ...route.options };
+  const bytes = Buffer.concat((await response.toArray()) as Buffer[]);
+  rejectProxyResponse(route, response);
+  return toResponse(response, await decode(response, bytes));
 }
 
 /** The errors of a node are JSON, so any other error response to a forwarded request is attributed to the proxy. */
-function rejectProxyResponse({ forwarder }: ProxyRoute, response: IncomingMessage): void {
+function rejectProxyResponse({ forwarder }: Route, response: IncomingMessage): void {
   const status = Number(response.statusCode);
   const isOfNode = status < 400 || /json/.test(String(response.headers['content-type']));
   if (forwarder === undefined || isOfNode) return;
@@ -69,12 +112,36 @@ function rejectProxyResponse({ forwarder }: ProxyRoute, response: IncomingMessag
   );
 }
 
+async function decode({ headers }: IncomingMessage, bytes: Buffer): Promise<Buffer> {
+  const isCompressed = headers['content-encoding']?.toLowerCase() === 'gzip';
+  return isCompressed ? promisify(gunzip)(bytes) : bytes;
+}
+
+function limitConnecting(sent: ClientRequest, socket: Socket): void {
+  if (sent.reusedSocket) return;
+  const timer = setTimeout(() => {
+    sent.destroy(Object.assign(new Error('the connection timed out'), { code: CONNECT_TIMEOUT }));
+  }, CONNECT_MS);
+  const stop = (): void => clearTimeout(timer);
+  socket.once('encrypted' in socket ? 'secureConnect' : 'connect', stop).once('close', stop);
+}
+
+/** The classes `Response` and `Headers` load undici, so the headers are built only if they are read. */
 function toResponse({ statusCode, headersDistinct }: IncomingMessage, bytes: Buffer): Response {
   const status = Number(statusCode);
-  const headers = Object.entries(headersDistinct).flatMap(([name, values = []]) =>
-    values.map((value): [string, string] => [name, value]),
-  );
-  // The types of the DOM accept no view of a shared buffer. This one is never shared.
-  const body = WITHOUT_BODY.has(status) ? null : (bytes as Buffer<ArrayBuffer>);
-  return new Response(body, { status, headers });
+  const response: Pick<Response, 'ok' | 'status' | 'headers' | 'arrayBuffer' | 'json'> = {
+    ok: status >= 200 && status < 300,
+    status,
+    get headers() {
+      return new Headers(Object.entries(headersDistinct).map(joinValues));
+    },
+    arrayBuffer: () => Promise.resolve(new Uint8Array(bytes).buffer),
+    json: async () => JSON.parse(bytes.toString()) as unknown,
+  };
+  // The cast is safe because the callers read only these members.
+  return response as Response;
+}
+
+function joinValues([name, values = []]: [string, string[] | undefined]): [string, string] {
+  return [name, values.join(', ')];
 }
