@@ -7,10 +7,10 @@
  *                 └─▶ no node responds: log once and retry
  * ```
  */
+import { sleepUnlessAborted } from '../base/sleep.ts';
 import type { Client, NewNode } from '../client/client.ts';
 import { QuorateError } from '../client/client.ts';
 import { isTransient } from '../client/connection/retry-policy.ts';
-import { pauseUnlessAborted } from '../client/connection/deadlines.ts';
 import type { Clock, Milliseconds } from '../base/time.ts';
 import type { HostMonitor } from '../node/services/host-load.ts';
 import type { HeartbeatResult } from '../protocols/fleet/fleet.ts';
@@ -84,7 +84,7 @@ export class HeartbeatLoop {
     let delay: Milliseconds = 0;
     const cancelNotice = this.#options.clock.after(FIRST_MS, () => this.#tellIfWaiting());
     try {
-      while (await pauseUnlessAborted(this.#options.clock, delay, signal))
+      while (await sleepUnlessAborted(this.#options.clock, delay, signal))
         delay = await this.#beat();
     } finally {
       cancelNotice();

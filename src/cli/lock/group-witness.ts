@@ -7,8 +7,8 @@
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pause } from '../../client/connection/deadlines.ts';
 
 /** A service manager signals the processes of a service one after another, within this time. */
 const SPREAD_MS: Milliseconds = 50;
@@ -30,7 +30,7 @@ export class GroupWitness {
   /** Reports whether a signal that this process has just received went to its whole group. */
   async hasSeen(signal: NodeJS.Signals): Promise<boolean> {
     const since = this.#clock.monotonic() - SAME_SIGNAL_MS;
-    await pause(this.#clock, SPREAD_MS);
+    await sleep(this.#clock, SPREAD_MS);
     await this.#probe();
     return (this.#deaths.get(signal) ?? Number.NEGATIVE_INFINITY) >= since;
   }

@@ -9,9 +9,9 @@
  *
  * Times count from the moment a successful renewal was sent, because the cluster cannot have started the lease earlier.
  */
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Client, HeldLock } from '../../client/client.ts';
-import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
 import { QuorateError } from '../../client/connection/errors.ts';
 
 /** Log time can run a tenth faster than a real clock (`SLEW` in `projections/state-machine/real-time.ts`). */
@@ -90,7 +90,7 @@ export class LockLease {
     const { clock } = this.#parts;
     this.#arm();
     let delay = this.#untilRenewal;
-    while (await pauseUnlessAborted(clock, delay, this.#ended.signal)) {
+    while (await sleepUnlessAborted(clock, delay, this.#ended.signal)) {
       const isRenewed = await this.#renew();
       if (isRenewed) onRenewed();
       delay = isRenewed ? this.#untilRenewal : RETRY_MS;

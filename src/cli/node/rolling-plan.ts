@@ -8,6 +8,7 @@
  *
  * The first failure ends the restart, so that a bad release or setting takes down as little as possible.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
 const LOOK_MS: Milliseconds = 100;
@@ -116,7 +117,7 @@ export class RollingRestart {
 
   readonly #steps: Readonly<Record<Target['role'], (target: Target) => Promise<void>>> = {
     voter: async (target) => {
-      if (this.#restarted.length > 0) await this.#sleep(this.#options.pause);
+      if (this.#restarted.length > 0) await sleep(this.#options.clock, this.#options.pause);
       await this.#until(target, () => this.#checkMajority(target));
       await this.#until(target, () => this.#handOver(target));
       await this.#restartNode(target);
@@ -208,11 +209,7 @@ export class RollingRestart {
       if (waited >= timeout) throw new StepFailed(`after ${timeout / 1000} s, ${reason}`);
       if (Math.floor(waited / REPORT_MS) > reports) tell(`${id}: waiting, ${reason}`);
       reports = Math.floor(waited / REPORT_MS);
-      await this.#sleep(LOOK_MS);
+      await sleep(this.#options.clock, LOOK_MS);
     }
-  }
-
-  #sleep(delay: Milliseconds): Promise<void> {
-    return new Promise((resolve) => void this.#options.clock.after(delay, resolve));
   }
 }

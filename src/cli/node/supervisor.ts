@@ -9,6 +9,7 @@
  * ```
  */
 import { withTimeout } from '../../base/deadline.ts';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
 /** The timeouts of the tries of one check. */
@@ -57,7 +58,7 @@ export async function keepRunning(options: SupervisorOptions): Promise<ProcessEn
     if (isFinal(end, stop)) return end;
     pause = nextPause(pause, clock.monotonic() - began);
     tell(`the node ${describeEnd(end)}; starting it again in ${pause / 1000} s`);
-    await sleep(clock, pause, stop);
+    await sleepUnlessAborted(clock, pause, stop);
     if (stop.aborted) return { code: 0, signal: null };
   }
 }
@@ -115,7 +116,7 @@ class HealthWatch {
     this.#hasAnswered = false;
     let isHung = false;
     while (!isHung) {
-      await sleep(clock, interval, over);
+      await sleepUnlessAborted(clock, interval, over);
       const reason = await this.#check(TRIES_MS, over);
       if (over.aborted) return;
       isHung = reason === undefined ? this.#passed() : this.#failed(reason);
@@ -129,7 +130,7 @@ class HealthWatch {
     if (over.aborted) return undefined;
     const reason = await this.#options.probe(Number(timeout));
     if (reason === undefined || later.length === 0) return reason;
-    await sleep(this.#options.clock, BETWEEN_TRIES_MS, over);
+    await sleepUnlessAborted(this.#options.clock, BETWEEN_TRIES_MS, over);
     return this.#check(later, over);
   }
 
@@ -157,18 +158,4 @@ class HealthWatch {
 
 function abortOf(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
-}
-
-/** Resolves after the delay, or as soon as the signal is aborted. */
-function sleep(clock: Clock, delay: Milliseconds, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return Promise.resolve();
-  return new Promise((resolve) => {
-    const wake = (): void => {
-      cancel();
-      signal.removeEventListener('abort', wake);
-      resolve();
-    };
-    const cancel = clock.after(delay, wake);
-    signal.addEventListener('abort', wake);
-  });
 }

@@ -1,8 +1,8 @@
 /** Reads the results of the items on which an item depends. */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { WorkDependency } from '../../projections/work-queue/items/dependency-results.ts';
 import { type Calls, path, type ReadOptions } from './calls.ts';
-import { pause } from '../connection/deadlines.ts';
 import { QuorateError } from '../connection/errors.ts';
 import { shouldWorkerRetry } from '../connection/retry-policy.ts';
 import type { WorkItem } from './types.ts';
@@ -62,7 +62,7 @@ export async function dependenciesForHandler(
   const read = (): Promise<Dependencies | undefined> =>
     work.dependencies(work_id, { signal }).catch(async (error: unknown) => {
       if (!shouldWorkerRetry(error)) throw error;
-      await pause(clock, RETRY_MS, signal);
+      await sleep(clock, RETRY_MS, signal);
       return undefined;
     });
   let found = depends_on.length === 0 ? {} : undefined;

@@ -1,4 +1,5 @@
 /** Client methods for locks. */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
   type Calls,
@@ -7,7 +8,6 @@ import {
   type ReadOptions,
   type WriteOptions,
 } from './calls.ts';
-import { pause } from '../connection/deadlines.ts';
 import { QuorateError } from '../connection/errors.ts';
 import { isTransient } from '../connection/retry-policy.ts';
 import type { Lock, Page, Written } from './types.ts';
@@ -118,7 +118,7 @@ class LockWait {
       const written = await this.#attempt().catch((error: unknown) => this.#tolerate(error));
       if (written !== undefined) return written;
       const delay = Math.min(started + INTERVAL_MS - clock.monotonic(), this.#left);
-      await pause(clock, Math.max(0, delay), options.signal);
+      await sleep(clock, Math.max(0, delay), options.signal);
     }
   }
 

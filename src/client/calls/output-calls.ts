@@ -1,10 +1,10 @@
 /** Client methods that read the output of attempts from the workers that ran them. */
 import type { OutputPosition, WorkOutput } from '../../api/responses/output.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { CallOptions } from '../connection/call.ts';
 import { path } from './calls.ts';
 import { checkOptions } from '../connection/checks.ts';
-import { pause } from '../connection/deadlines.ts';
 import { QuorateError } from '../connection/errors.ts';
 import type { Requests } from '../connection/requests.ts';
 import { isTransient } from '../connection/retry-policy.ts';
@@ -105,7 +105,7 @@ export class OutputCalls {
 
   #pauseAfter(error: QuorateError, query: LogsQuery, { signal }: CallOptions): Promise<void> {
     query.onInterruption?.(error);
-    return pause(this.#clock, RETRY_MS, signal);
+    return sleep(this.#clock, RETRY_MS, signal);
   }
 }
 

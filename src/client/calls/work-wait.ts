@@ -4,11 +4,11 @@
  */
 import { setMaxListeners } from 'node:events';
 import { chunksOf } from '../../base/chunks.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { WorkVerdict } from '../../projections/work-queue/items/verdicts.ts';
 import type { Calls } from './calls.ts';
 import { checkOptions } from '../connection/checks.ts';
-import { pause } from '../connection/deadlines.ts';
 import { QuorateError } from '../connection/errors.ts';
 import { isTransientError } from '../connection/retry-policy.ts';
 
@@ -101,7 +101,7 @@ export class WorkWait {
   /** Sleeps in steps, because a timer holds at most 24 days. */
   async #sleepUntil(until: Milliseconds): Promise<void> {
     const left = (): Milliseconds => until - this.#clock.monotonic();
-    while (left() > 0) await pause(this.#clock, Math.min(left(), PARKED_MS), this.#ended.signal);
+    while (left() > 0) await sleep(this.#clock, Math.min(left(), PARKED_MS), this.#ended.signal);
   }
 
   /** An item that failed early may have been retried while the others ran, so it is read again at the end. */
@@ -147,12 +147,12 @@ export class WorkWait {
   /** A parked read would show late that a node serves again, and a busy node may refuse to park it. */
   async #recover(failure: unknown, ids: readonly string[]): Promise<void> {
     if (!isTransientError(failure)) throw failure;
-    await pause(this.#clock, this.#reads * GATHER_MS, this.#ended.signal);
+    await sleep(this.#clock, this.#reads * GATHER_MS, this.#ended.signal);
     await this.#lookUntilServed(ids);
   }
 
   async #lookUntilServed(ids: readonly string[]): Promise<void> {
-    while (!(await this.#tryToLook(ids))) await pause(this.#clock, RETRY_MS, this.#ended.signal);
+    while (!(await this.#tryToLook(ids))) await sleep(this.#clock, RETRY_MS, this.#ended.signal);
     if (this.#isOut) this.#tellOutage(undefined);
   }
 

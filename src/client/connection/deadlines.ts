@@ -1,35 +1,7 @@
 /** Delays and deadlines that an AbortSignal can cancel. */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-/** Resolves after `delay`. Rejects with the abort reason if the signal is aborted. */
-export function pause(clock: Clock, delay: Milliseconds, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    signal?.throwIfAborted();
-    const stop = (): void => {
-      cancel();
-      reject(signal?.reason);
-    };
-    const cancel = clock.after(delay, () => {
-      signal?.removeEventListener('abort', stop);
-      resolve();
-    });
-    signal?.addEventListener('abort', stop, { once: true });
-  });
-}
-
-/** Waits for `delay`. Returns false if the signal was aborted first. */
-export async function pauseUnlessAborted(
-  clock: Clock,
-  delay: Milliseconds,
-  signal: AbortSignal,
-): Promise<boolean> {
-  try {
-    await pause(clock, Math.max(0, delay), signal);
-    return true;
-  } catch {
-    return false;
-  }
-}
+export { sleep as pause } from '../../base/sleep.ts';
 
 /** The abort reason when a deadline expires. */
 export class DeadlineError extends Error {

@@ -1,7 +1,7 @@
 /** Repeats a read of the past while the node rebuilds the state. It stays with that node, where the work is done. */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { CallOptions } from './call.ts';
-import { pause } from './deadlines.ts';
 import { QuorateError } from './errors.ts';
 import { TIMEOUT_MS_MAX } from './retrying-call.ts';
 
@@ -57,7 +57,7 @@ export async function awaitPast<Answer>(
     } catch (error) {
       report(error);
     }
-    await pause(clock, PAUSE_MS, options.signal);
+    await sleep(clock, PAUSE_MS, options.signal);
   }
 }
 

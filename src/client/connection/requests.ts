@@ -12,6 +12,7 @@
  * been applied, the caller gets `commit-unknown`.
  */
 import { LruMap } from '../../base/lru-map.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import type { Call, CallOptions, RequestsOptions } from './call.ts';
 import { QuorateError } from './errors.ts';
@@ -22,7 +23,7 @@ import { isTransient } from './retry-policy.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
 import { jsonOverHttp, type Reply, replyOverHttp, type Transport } from './transport.ts';
 import { RetryingCall } from './retrying-call.ts';
-import { pause, DeadlineError, OvertakenError } from './deadlines.ts';
+import { DeadlineError, OvertakenError } from './deadlines.ts';
 
 export type { Reply };
 
@@ -170,7 +171,7 @@ export class Requests {
   }
 
   #pause(delay: Milliseconds, { signal }: RetryingCall): Promise<void> {
-    return pause(this.#options.environment.clock, delay, signal);
+    return sleep(this.#options.environment.clock, delay, signal);
   }
 }
 

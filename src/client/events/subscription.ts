@@ -7,6 +7,7 @@
  *     └──────────────────────────────────────────────────────────┘
  * ```
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import type { RequestsOptions } from '../connection/call.ts';
 import { checkOptions } from '../connection/checks.ts';
@@ -16,7 +17,6 @@ import { Backoff, isTransientError } from '../connection/retry-policy.ts';
 import type { Message, StreamAddress } from '../connection/stream.ts';
 import { formatQuery } from '../connection/retrying-call.ts';
 import type { FollowedEntry, LogEntry } from '../calls/types.ts';
-import { pause } from '../connection/deadlines.ts';
 
 const UNSERVED_MS_MAX: Milliseconds = 10 * 60_000;
 
@@ -79,7 +79,7 @@ export async function* followLog(
     } catch (error) {
       reconnects.failed(url, error);
     }
-    await pause(parts.environment.clock, reconnects.pauseMs, signal);
+    await sleep(parts.environment.clock, reconnects.pauseMs, signal);
   }
 }
 

@@ -1,10 +1,10 @@
 /** Follows the log for a worker and stops cancelled items immediately, without waiting for the next lease extension. */
 import { LruMap } from '../../base/lru-map.ts';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Lease } from './lease.ts';
 import type { SubscribeOptions } from '../events/subscription.ts';
 import type { LogEntry } from '../calls/types.ts';
-import { pauseUnlessAborted } from '../connection/deadlines.ts';
 
 const RESUBSCRIBE_MS: Milliseconds = 2_000;
 /** The number of early cancellations to keep. The worker finds evicted ones at the next audit. */
@@ -54,7 +54,7 @@ export class Cancellations {
     do {
       // A new subscription starts at the head of the log. `lease-audit.ts` finds the cancellations in the gap.
       await this.#read(subscribe({ types: ['cancel_work'], signal })).catch(() => undefined);
-    } while (await pauseUnlessAborted(clock, RESUBSCRIBE_MS, signal));
+    } while (await sleepUnlessAborted(clock, RESUBSCRIBE_MS, signal));
   }
 
   async #read(entries: AsyncIterable<LogEntry>): Promise<void> {

@@ -6,9 +6,9 @@
  * entry. A local read may be stale, so each difference is confirmed by a linearizable read. A read that times out also
  * replaces a connection that hangs.
  */
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { isCurrentClaim, isItemOf, readItem } from './claim-identity.ts';
-import { pauseUnlessAborted } from '../connection/deadlines.ts';
 import type { Lease } from './lease.ts';
 import type { ReadOptions } from '../calls/calls.ts';
 import { isTransientError } from '../connection/retry-policy.ts';
@@ -33,7 +33,7 @@ interface LeaseAuditParts {
 export async function auditLeases(parts: LeaseAuditParts, signal: AbortSignal): Promise<void> {
   const options = { signal, retry: false, timeoutMs: READ_MS };
   let delay = AUDIT_MS;
-  while (await pauseUnlessAborted(parts.clock, delay, signal))
+  while (await sleepUnlessAborted(parts.clock, delay, signal))
     delay = await audit(parts, options).then(
       () => AUDIT_MS,
       (error: unknown) => (isTransientError(error) ? RETRY_MS : AUDIT_MS),

@@ -11,8 +11,8 @@
  * which would void that result.
  */
 import { ConcurrencyLimit } from '../../base/concurrency-limit.ts';
+import { sleep, sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Milliseconds } from '../../base/time.ts';
-import { pause, pauseUnlessAborted } from '../connection/deadlines.ts';
 import type { Environment } from '../connection/environment.ts';
 import type { HandIn, Verdict } from './hand-in.ts';
 import type { WorkEvent } from './reporting.ts';
@@ -104,7 +104,7 @@ export class Outbox {
   async keepRecovering(signal: AbortSignal): Promise<void> {
     const { store, environment } = this.#parts;
     if (store === undefined) return;
-    while (await pauseUnlessAborted(environment.clock, SCAN_MS, signal)) await this.recover();
+    while (await sleepUnlessAborted(environment.clock, SCAN_MS, signal)) await this.recover();
   }
 
   #delivery(finished: FinishedResult, copy: StoredCopy | undefined, isOwn: boolean): Delivery {
@@ -149,8 +149,8 @@ export class Outbox {
     if (this.#isGivenUp(delivery)) return;
     const { environment, stopping } = this.#parts;
     const delay = delivery.backoff.next(error);
-    if (stopping.aborted) await pause(environment.clock, Math.min(delay, 1000));
-    else await pauseUnlessAborted(environment.clock, delay, stopping);
+    if (stopping.aborted) await sleep(environment.clock, Math.min(delay, 1000));
+    else await sleepUnlessAborted(environment.clock, delay, stopping);
   }
 
   /** Writes the result, also if the disk was full before. Reports the wait once it has outlasted one repetition. */

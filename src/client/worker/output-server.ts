@@ -4,9 +4,9 @@
  * Answers are sent one at a time, so that they delay the leases on the same connection by one answer at most.
  */
 import type { OutputAnswer, OutputRead, OutputRequests } from '../../api/responses/output.ts';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { path } from '../calls/calls.ts';
-import { pauseUnlessAborted } from '../connection/deadlines.ts';
 import type { Post } from './worker-channel.ts';
 
 /** Reads output. It may wait for `wait_ms` or until the signal is aborted, and must not reject. */
@@ -52,7 +52,7 @@ export class OutputServer {
     while (!this.#signal.aborted)
       await this.#poll().catch((error: unknown) => {
         const delay = REFUSALS.has(Object(error).code) ? REFUSED_MS : RETRY_MS;
-        return pauseUnlessAborted(this.#parts.clock, delay, this.#signal);
+        return sleepUnlessAborted(this.#parts.clock, delay, this.#signal);
       });
   }
 

@@ -3,10 +3,10 @@
  * Nodes keep progress only in memory, so unchanged reports are repeated. Errors never reach the handler.
  */
 import type { ProgressHeard, ProgressReport } from '../../api/responses/output.ts';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { PROGRESS_ITEMS_MAX, PROGRESS_MESSAGE_MAX } from '../../base/work-progress.ts';
 import { path } from '../calls/calls.ts';
-import { pauseUnlessAborted } from '../connection/deadlines.ts';
 import type { HeldWork } from '../calls/work-calls.ts';
 import type { Post } from './worker-channel.ts';
 
@@ -52,7 +52,7 @@ export class ProgressReporter {
     const { clock } = this.#parts;
     this.#isRunning = true;
     do await this.#sendDue();
-    while ((await pauseUnlessAborted(clock, INTERVAL_MS, this.#signal)) && this.#items.size > 0);
+    while ((await sleepUnlessAborted(clock, INTERVAL_MS, this.#signal)) && this.#items.size > 0);
     this.#isRunning = false;
   }
 

@@ -14,6 +14,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { Cancellations, type Subscribe } from './cancellations.ts';
 import { Capacity, type WorkFilter } from './capacity.ts';
@@ -41,7 +42,6 @@ import { ResultStore } from './result-store.ts';
 import { shouldWorkerRetry } from '../connection/retry-policy.ts';
 import { reportRunning } from './running-reports.ts';
 import type { ClaimedWork } from '../calls/types.ts';
-import { pauseUnlessAborted } from '../connection/deadlines.ts';
 import type { ClaimRequest, Grant, WorkCalls } from '../calls/work-calls.ts';
 import type { Post } from './worker-channel.ts';
 
@@ -380,7 +380,7 @@ export class QueueWorker {
       if (signal.aborted) return NO_GRANT;
       if (!shouldWorkerRetry(error)) throw error;
       this.#emit({ kind: 'unreachable', detail: error.message });
-      await pauseUnlessAborted(this.#parts.environment.clock, UNSERVED_PAUSE_MS, signal);
+      await sleepUnlessAborted(this.#parts.environment.clock, UNSERVED_PAUSE_MS, signal);
       return NO_GRANT;
     }
   }

@@ -1,7 +1,7 @@
 /** Runs a work handler, and reports a failure or a stop to the service. `outbox.ts` hands in results. */
+import { sleep } from '../../base/sleep.ts';
 import type { CommandOptions } from '../calls/calls.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pause } from '../connection/deadlines.ts';
 import type { Dependencies } from '../calls/dependencies.ts';
 import { type Lease, WorkStopped } from './lease.ts';
 import { shouldWorkerRetry } from '../connection/retry-policy.ts';
@@ -167,7 +167,7 @@ async function insist(
     if (Object(error).code === 'idempotency-expired') key = undefined;
     else if (!shouldWorkerRetry(error)) throw error;
     if (!mayRetry()) throw error;
-    await pause(clock, RETRY_MS);
+    await sleep(clock, RETRY_MS);
   };
   for (;;) {
     try {

@@ -3,8 +3,8 @@
  * short jobs cause no entry, and no handler waits for one.
  */
 import { chunksOf } from '../../base/chunks.ts';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pauseUnlessAborted } from '../connection/deadlines.ts';
 import type { Lease } from './lease.ts';
 import { isTransientError } from '../connection/retry-policy.ts';
 import type { WorkCalls } from '../calls/work-calls.ts';
@@ -34,7 +34,7 @@ export async function reportRunning(parts: RunningReportParts, signal: AbortSign
     }
   };
   let delay = REPORT_MS;
-  while (await pauseUnlessAborted(parts.clock, delay, signal))
+  while (await sleepUnlessAborted(parts.clock, delay, signal))
     delay = await report().then(
       () => REPORT_MS,
       (error: unknown) => (isTransientError(error) ? REPORT_MS : REFUSED_MS),

@@ -2,6 +2,7 @@
  * Finds the entries that may enter the tree. A signature cannot be withdrawn, so an entry must be committed and synced
  * on this node, and a majority of the voters must have decided it as this node did.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { Log } from '../../log/log.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
@@ -15,10 +16,6 @@ export interface AgreementOptions {
   readonly log: Log;
   readonly clock: Clock;
   readonly isStopped: () => boolean;
-}
-
-export function sleep(clock: Clock, delay: Milliseconds): Promise<void> {
-  return new Promise((resolve) => void clock.after(delay, resolve));
 }
 
 /** Returns the last applied index. Entries after a seal do not count, because the sealed log does not keep them. */

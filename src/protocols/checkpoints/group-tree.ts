@@ -1,4 +1,5 @@
 /** Extends, signs and stores the Merkle tree of one group. Methods take the group, because it may be loaded anew. */
+import { sleep } from '../../base/sleep.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { Compacted } from '../../log/format/log-error.ts';
 import {
@@ -11,7 +12,7 @@ import type { PrivateKey } from '../../log/proofs/note.ts';
 import { TILE_WIDTH } from '../../log/proofs/tiles.ts';
 import type { StoredTree, TreeFiles } from '../../log/store/tree-files.ts';
 import type { Group } from '../group/group.ts';
-import { type AgreementOptions, awaitAgreement, lastProvable, sleep } from './agreement.ts';
+import { type AgreementOptions, awaitAgreement, lastProvable } from './agreement.ts';
 import type { Offer } from './tree-copy.ts';
 import { TreeOpener, type TreeOpenerOptions } from './tree-opener.ts';
 import { TreeReader } from './tree-reader.ts';

@@ -8,8 +8,8 @@
  *
  * Every worker writes before it reads. Of two that choose at the same time, at least one therefore sees the other.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pause } from '../../client/connection/deadlines.ts';
 import { type Device, type DeviceId, overlaps } from './gpu-devices.ts';
 import { type GpuOffer, GpuError } from './gpu-offer.ts';
 import type { GpuRecord, GpuRecords, StoredRecord } from './gpu-records.ts';
@@ -147,7 +147,7 @@ export class GpuReservation {
           'still-in-use',
           `${obstacle} after ${WAIT_MAX_MS / 60_000} minutes; end the processes that ${records.directory}/quorate-gpus-*.json names`,
         );
-      await pause(clock, RETRY_MS * (0.1 + random()));
+      await sleep(clock, RETRY_MS * (0.1 + random()));
     }
   }
 

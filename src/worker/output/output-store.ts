@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import type { OutputAnswer, OutputRead } from '../../api/responses/output.ts';
 import { ConcurrencyLimit } from '../../base/concurrency-limit.ts';
 import { withTimeout } from '../../base/deadline.ts';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
 import { ignoreNotFound } from '../../log/store/directory.ts';
 import { formatDuration, formatSize } from '../../base/format.ts';
 import { type AttemptKey, findTail, folderNameOf, listFiles, readText } from './attempt-files.ts';
@@ -54,7 +54,7 @@ export class OutputStore {
     const { clock, ageMs } = this.#options;
     const interval = Math.min(SWEEP_MS, Math.max(1_000, ageMs));
     do await this.sweep().catch((error: unknown) => this.#failed(error));
-    while (await pauseUnlessAborted(clock, interval, this.#stop.signal));
+    while (await sleepUnlessAborted(clock, interval, this.#stop.signal));
   }
 
   async sweep(): Promise<void> {
@@ -123,7 +123,7 @@ export class OutputStore {
     const unlisten = writer.listen(wake);
     signal.addEventListener('abort', wake, { signal: changed.signal });
     if (this.#running.has(folderNameOf(read)))
-      await pauseUnlessAborted(this.#options.clock, read.wait_ms, changed.signal);
+      await sleepUnlessAborted(this.#options.clock, read.wait_ms, changed.signal);
     wake();
     unlisten();
   }

@@ -8,8 +8,8 @@
  */
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
 import { plainText } from './job-text.ts';
 import type { Redactor } from './secrets.ts';
 
@@ -52,7 +52,7 @@ export interface ProgressWatch {
 /** Reports each change until the signal is aborted. Never rejects. */
 export async function watchProgress(watch: ProgressWatch, signal: AbortSignal): Promise<void> {
   let reported = '';
-  while (await pauseUnlessAborted(watch.clock, READ_MS, signal)) {
+  while (await sleepUnlessAborted(watch.clock, READ_MS, signal)) {
     // The file is empty for a moment while it is overwritten.
     const line = await readLastLine(watch.path).catch(() => '');
     if (line === '' || line === reported) continue;

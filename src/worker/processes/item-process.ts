@@ -11,13 +11,13 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { devNull } from 'node:os';
 import { join } from 'node:path';
+import { sleepUnlessAborted } from '../../base/sleep.ts';
 import {
   type ClaimedWork,
   type WorkContext,
   WorkFailure,
   WorkStopped,
 } from '../../client/client.ts';
-import { pauseUnlessAborted } from '../../client/connection/deadlines.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { escapeControls } from '../../base/terminal-text.ts';
 import { CommandProcess } from './command-process.ts';
@@ -208,7 +208,7 @@ class ItemRun {
   /** Records descendants while their parents live, so that they are found later even without a mark. */
   async #track(exited: AbortSignal): Promise<void> {
     const { clock } = this.#setup.command.host;
-    while (await pauseUnlessAborted(clock, TRACK_MS, exited)) await this.#family.scan();
+    while (await sleepUnlessAborted(clock, TRACK_MS, exited)) await this.#family.scan();
   }
 
   /**
@@ -233,7 +233,7 @@ class ItemRun {
   async #abortsWithin(delay: Milliseconds, signal: AbortSignal): Promise<boolean> {
     // If the worker has stopped the command itself, the reason of the abort decides what becomes of the item.
     if (this.#stopping !== undefined) return false;
-    return !(await pauseUnlessAborted(this.#setup.command.host.clock, delay, signal));
+    return !(await sleepUnlessAborted(this.#setup.command.host.clock, delay, signal));
   }
 
   #stop(): Promise<void> {

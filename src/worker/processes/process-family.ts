@@ -6,8 +6,8 @@
  *  stop ─▶ SIGTERM to each member, once ─▶ grace ─▶ SIGKILL until no member is left
  * ```
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { pause } from '../../client/connection/deadlines.ts';
 import type { ListProcesses, ProcessEntry } from './process-table.ts';
 
 export interface ProcessHost {
@@ -75,7 +75,7 @@ export class ProcessFamily {
       const members = await this.scan();
       if (isOver(members, isPatient)) return members;
       onScan?.(members);
-      await pause(this.#host.clock, delay);
+      await sleep(this.#host.clock, delay);
     }
   }
 

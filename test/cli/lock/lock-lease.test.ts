@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { sleep } from '../../../src/base/sleep.ts';
 import { type LeaseParts, LockLease } from '../../../src/cli/lock/lock-lease.ts';
-import { pause } from '../../../src/client/connection/deadlines.ts';
 import { QuorateError } from '../../../src/client/connection/errors.ts';
 import type { Written } from '../../../src/client/calls/types.ts';
 import { SLEW } from '../../../src/projections/state-machine/real-time.ts';
@@ -13,7 +13,7 @@ function keepLease(isDown: (elapsed: number) => boolean) {
   const clock = new VirtualClock();
   const start = clock.monotonic();
   const renew: LeaseParts['locks']['renew'] = async () => {
-    await pause(clock, 1000);
+    await sleep(clock, 1000);
     if (isDown(clock.monotonic() - start))
       throw new QuorateError({ code: 'no-leader', detail: 'no leader is known' });
     return {} as Written;
