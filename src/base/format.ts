@@ -13,7 +13,8 @@ export function formatCount(
   return `${formatNumber(number)} ${number === 1 ? one : many}`;
 }
 
-const UNITS = [
+/** The name of each unit with its length in seconds, longest first. */
+export const TIME_UNITS = [
   ['d', 86_400],
   ['h', 3_600],
   ['min', 60],
@@ -23,9 +24,9 @@ const UNITS = [
 /** Formats a duration with at most two units, such as `45 s`, `3 min`, `2 h 5 min` or `12 d`. */
 export function formatDuration(milliseconds: number): string {
   const whole = Math.round(milliseconds / 1000);
-  const at = UNITS.findIndex(([, unit]) => whole >= unit);
+  const at = TIME_UNITS.findIndex(([, unit]) => whole >= unit);
   if (at === -1) return '0 s';
-  const [name, unit] = UNITS[at] as (typeof UNITS)[number];
+  const [name, unit] = TIME_UNITS[at] as (typeof TIME_UNITS)[number];
   const count = Math.floor(whole / unit);
   // Omit the smaller unit if the larger one has a count of ten or more.
   const rest = count < 10 ? restOf(whole - count * unit, at + 1) : '';
@@ -33,7 +34,7 @@ export function formatDuration(milliseconds: number): string {
 }
 
 function restOf(seconds: number, at: number): string {
-  const [name, unit] = UNITS[at] ?? ['', Infinity];
+  const [name, unit] = TIME_UNITS[at] ?? ['', Infinity];
   const count = Math.floor(seconds / unit);
   return count === 0 ? '' : ` ${count} ${name}`;
 }

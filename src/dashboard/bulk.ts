@@ -6,7 +6,7 @@ import { QuorateError } from '../client/connection/errors.ts';
 import { type BulkAction, cancelAction, retryAction } from '../client/calls/work-bulk.ts';
 import type { WorkCalls } from '../client/calls/work-calls.ts';
 import { type ApiProblem, get, send, withQuery } from './api.ts';
-import { formatCount, formatCounted } from './format.ts';
+import { formatNumber, formatCount } from './format.ts';
 import type { List, Work } from './responses.ts';
 import { isIn, type Verb } from './work-facts.ts';
 
@@ -69,7 +69,7 @@ export async function findAll(
   });
   const found = new Map<string, Found>();
   for (let next: string | null = ''; next !== null && found.size < FOUND_MAX;) {
-    report(`Finding the items: ${formatCount(found.size)}`);
+    report(`Finding the items: ${formatNumber(found.size)}`);
     const { items, cursor }: List<Work> = await get(withQuery(asked, { cursor: next }), signal);
     items
       .filter((item) => isIn(statuses, item))
@@ -100,7 +100,7 @@ export async function changeAll(
     refused.push(...results.flatMap((one) => (one.ok ? [] : `${one.work_id}: ${one.detail}`)));
     done += items.length;
     report(
-      `${verb.done} ${formatCount(done - refused.length)} of ${formatCounted(found.length, 'item')}.${describeRefused(refused)}`,
+      `${verb.done} ${formatNumber(done - refused.length)} of ${formatCount(found.length, 'item')}.${describeRefused(refused)}`,
     );
   }
 }
@@ -108,5 +108,5 @@ export async function changeAll(
 function describeRefused([first, ...more]: readonly string[]): string {
   return first === undefined
     ? ''
-    : ` ${formatCount(more.length + 1)} left unchanged, such as ${first}`;
+    : ` ${formatNumber(more.length + 1)} left unchanged, such as ${first}`;
 }

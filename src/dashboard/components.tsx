@@ -1,7 +1,7 @@
 /** Components shared by all views: headings, cards, badges, links, buttons, filters, and empty and error states. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useAction } from './hooks.ts';
-import { escapeInvisible, formatAgo, formatCount, formatDateTime } from './format.ts';
+import { escapeInvisible, formatAgo, formatNumber, formatDateTime } from './format.ts';
 import { isPast } from './moment.ts';
 import { linkTo, type Route, setQuery } from './route.ts';
 import { ErrorMessage, escapeContent } from './poll-view.tsx';
@@ -116,7 +116,7 @@ export function MachineLink({ id }: { readonly id: string }): JSX.Element {
 
 /** Renders a count as a link to the rows that it counts. */
 export function Count({ of, href }: { readonly of: number; readonly href: string }): JSX.Element {
-  return of === 0 ? <span class="soft">0</span> : <a href={href}>{formatCount(of)}</a>;
+  return of === 0 ? <span class="soft">0</span> : <a href={href}>{formatNumber(of)}</a>;
 }
 
 interface MeterProps {

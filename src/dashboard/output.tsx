@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { WorkOutput } from '../api/responses/output.ts';
 import { type ApiProblem, get, withQuery } from './api.ts';
-import { escapeInvisible, formatCount } from './format.ts';
+import { escapeInvisible, formatNumber } from './format.ts';
 import { startPolling } from './hooks.ts';
 
 const LINES_MAX = 2_000;
@@ -24,7 +24,7 @@ interface Followed {
 }
 
 function append({ text: before = '', isCut }: Followed, { text, skipped }: WorkOutput): Followed {
-  const gap = skipped > 0 ? `[${formatCount(skipped)} bytes were cut here]\n` : '';
+  const gap = skipped > 0 ? `[${formatNumber(skipped)} bytes were cut here]\n` : '';
   const all = `${before}${gap}${escapeInvisible(text)}`;
   const lines = all.slice(-CHARACTERS_MAX).split('\n').slice(-LINES_MAX);
   const kept = lines.join('\n');

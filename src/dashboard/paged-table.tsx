@@ -7,7 +7,7 @@ import { useState } from 'preact/hooks';
 import { compareValues, type SortValue } from '../base/sort-values.ts';
 import { withQuery } from './api.ts';
 import { type Arrangement, findFirst } from './find-first.ts';
-import { formatCount } from './format.ts';
+import { formatNumber } from './format.ts';
 import { REFRESH_MS, useReads } from './hooks.ts';
 import { PollView } from './poll-view.tsx';
 import { linkWith, readRoute } from './route.ts';
@@ -147,7 +147,7 @@ function LoadedPages<Row>({ asked, show = showTable, ...table }: PagesProps<Row>
     pauseAfter,
   );
   return (
-    <PollView of={answer} progress={read > 0 && `${formatCount(read)} rows`}>
+    <PollView of={answer} progress={read > 0 && `${formatNumber(read)} rows`}>
       {(rows) => (
         <>
           {show({ ...table, rows: rows.slice(end - PAGE_ROWS, end) }, answer.reload)}

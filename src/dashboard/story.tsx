@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Story as StoryPage, StoryStep } from '../projections/why/story.ts';
 import { withQuery } from './api.ts';
 import { Card, Heading, type HeadingProps, PollView, type Tone } from './components.tsx';
-import { escapeInvisible, formatCount, formatDateTime } from './format.ts';
+import { escapeInvisible, formatNumber, formatDateTime } from './format.ts';
 import { type Getter, type PollResult, useReads } from './hooks.ts';
 import { isPast, readMoment, shownTime } from './moment.ts';
 import type { List } from './responses.ts';
@@ -209,7 +209,7 @@ function Step({ step, subject }: { readonly step: StoryStep } & OfSubject): JSX.
               aria-expanded={isUnfolded}
               onClick={() => setUnfolded(!isUnfolded)}
             >
-              {formatCount(count)} times
+              {formatNumber(count)} times
             </button>
             , until {formatDateTime(last_at)}
           </>

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { Alert, Overview } from '../../api/responses/overview.ts';
 import { Badge, Time } from '../components.tsx';
-import { escapeInvisible, formatCounted } from '../format.ts';
+import { escapeInvisible, formatCount } from '../format.ts';
 import { isPast } from '../moment.ts';
 import { linkTo, readRoute } from '../route.ts';
 
@@ -58,7 +58,7 @@ function verdictOf({ alerts, alerts_not_shown }: Overview): readonly [tone: stri
   const [first] = alerts;
   if (first === undefined)
     return ['good', isPast() ? 'The log records no problem' : 'Nothing is wrong'];
-  return [TONES[first.severity], formatCounted(alerts.length + alerts_not_shown, 'problem')];
+  return [TONES[first.severity], formatCount(alerts.length + alerts_not_shown, 'problem')];
 }
 
 function AlertLines({ overview }: { readonly overview: Overview }): JSX.Element {
@@ -72,7 +72,7 @@ function AlertLines({ overview }: { readonly overview: Overview }): JSX.Element 
       {alerts_not_shown > 0 && (
         <p>
           <a href={linkTo('', '', { skip })}>
-            {formatCounted(alerts_not_shown, 'less urgent problem')}
+            {formatCount(alerts_not_shown, 'less urgent problem')}
           </a>
         </p>
       )}

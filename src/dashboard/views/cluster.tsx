@@ -1,7 +1,7 @@
 /** The nodes of the cluster, with their roles and connections. */
 import type { JSX } from 'preact';
 import { Badge, Card, type Column, PollView, Table } from '../components.tsx';
-import { formatCount } from '../format.ts';
+import { formatNumber } from '../format.ts';
 import { usePresent } from '../hooks.ts';
 import { isPast } from '../moment.ts';
 import type { RaftStatus } from '../responses.ts';
@@ -44,8 +44,8 @@ export function ClusterCard(): JSX.Element {
 function Health({ status }: { readonly status: RaftStatus }): JSX.Element {
   return (
     <span class="soft">
-      term {formatCount(status.term)},{' '}
-      <a href="#/log">{formatCount(status.applied_index)} entries</a>{' '}
+      term {formatNumber(status.term)},{' '}
+      <a href="#/log">{formatNumber(status.applied_index)} entries</a>{' '}
       <Badge>{HEALTH[status.cluster_health]}</Badge>
     </span>
   );

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { GpuCount, Overview } from '../../api/responses/overview.ts';
 import { Card, type Column, Count, Table, toneOf } from '../components.tsx';
-import { escapeInvisible, formatCount } from '../format.ts';
+import { escapeInvisible, formatNumber } from '../format.ts';
 import { linkTo } from '../route.ts';
 
 const USES = [
@@ -52,7 +52,7 @@ export function Conditions({ machines }: Pick<Overview, 'machines'>): JSX.Elemen
           class={`badge ${toneOf(condition)}`}
           href={linkTo('nodes', '', { condition })}
         >
-          {formatCount(count)} {condition}
+          {formatNumber(count)} {condition}
         </a>
       ))}
     </span>

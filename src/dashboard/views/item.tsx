@@ -20,7 +20,7 @@ import {
   Time,
   WorkLink,
 } from '../components.tsx';
-import { escapeInvisible, formatCount, formatDuration, formatElapsed } from '../format.ts';
+import { escapeInvisible, formatNumber, formatRoughDuration, formatElapsed } from '../format.ts';
 import { usePolling, useReads } from '../hooks.ts';
 import type { Work } from '../responses.ts';
 import { linkTo, type Route } from '../route.ts';
@@ -127,7 +127,7 @@ function needsOf({ requires, target_node }: Work): string {
   return [
     ...amounts
       .filter(([amount]) => amount > 0)
-      .map(([amount, unit]) => `${formatCount(amount)} ${unit}`),
+      .map(([amount, unit]) => `${formatNumber(amount)} ${unit}`),
     requires.gpu_models.join(' or '),
     ...requires.capabilities,
     target_node,
@@ -155,7 +155,7 @@ function Facts({ item }: { readonly item: Work }): JSX.Element {
     Added: <Time at={item.added_at} />,
     Ended: ifKnown(ended, (at) => <Time at={at} />),
     Duration: ifKnown(durationOf(item), formatElapsed),
-    'Lease ends': ifKnown(lease, (seconds) => `in ${formatDuration(seconds * 1000)}`),
+    'Lease ends': ifKnown(lease, (seconds) => `in ${formatRoughDuration(seconds * 1000)}`),
     Progress: ifKnown(progress, (reported) => <Progress {...reported} />),
   };
   return (

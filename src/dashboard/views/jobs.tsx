@@ -22,7 +22,7 @@ import {
   Time,
 } from '../components.tsx';
 import { linkTo, type Route, setQuery } from '../route.ts';
-import { formatCount, formatElapsed } from '../format.ts';
+import { formatNumber, formatElapsed } from '../format.ts';
 import { Story } from '../story.tsx';
 import { Measurements } from './measurements.tsx';
 
@@ -35,15 +35,15 @@ function totalOf(job: Job, name: TotalName): number {
 
 /** Renders a total as a link to the results by datacenter, if it is their sum. */
 function Total({ job, of }: { readonly job: Job; readonly of: TotalName }): JSX.Element {
-  if (job[of] > job.aggregate[of]) return <>{formatCount(job[of])}</>;
+  if (job[of] > job.aggregate[of]) return <>{formatNumber(job[of])}</>;
   return <Count of={job.aggregate[of]} href={linkTo('jobs', job.job_id)} />;
 }
 
 const RESULTS: readonly Column<Job['results'][number]>[] = [
   { title: 'Datacenter', cell: ({ dc_id }) => dc_id },
   { title: 'Status', kind: 'bare', cell: ({ status }) => <Badge>{status}</Badge> },
-  { title: 'Completed', cell: (row) => formatCount(row.total_completed), isNumber: true },
-  { title: 'Failed', cell: (row) => formatCount(row.total_failed), isNumber: true },
+  { title: 'Completed', cell: (row) => formatNumber(row.total_completed), isNumber: true },
+  { title: 'Failed', cell: (row) => formatNumber(row.total_failed), isNumber: true },
   { title: 'Duration', cell: (row) => formatElapsed(row.elapsed_ms), isNumber: true },
   { title: 'Errors', kind: 'wide', cell: ({ errors }) => errors.join('; ') || '–' },
 ];
@@ -176,8 +176,8 @@ function Facts({ job }: { readonly job: Job }): JSX.Element {
       </Fact>
       <Fact name="Leader">{job.leader?.leader_id ?? 'nobody'}</Fact>
       <Fact name="Datacenters">{job.target_dcs.join(', ') || 'not set'}</Fact>
-      <Fact name="Completed">{formatCount(totalOf(job, 'total_completed'))}</Fact>
-      <Fact name="Failed">{formatCount(totalOf(job, 'total_failed'))}</Fact>
+      <Fact name="Completed">{formatNumber(totalOf(job, 'total_completed'))}</Fact>
+      <Fact name="Failed">{formatNumber(totalOf(job, 'total_failed'))}</Fact>
       <Fact name="Created">
         <Time at={job.created_at} />
       </Fact>

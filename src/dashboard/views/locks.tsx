@@ -20,7 +20,7 @@ import {
 } from '../components.tsx';
 import { linkTo, type Route, setQuery } from '../route.ts';
 import { HistoryPage } from '../story.tsx';
-import { formatDuration } from '../format.ts';
+import { formatRoughDuration } from '../format.ts';
 
 const STATE_COLUMNS: readonly Column<Lock>[] = [
   {
@@ -33,7 +33,7 @@ const STATE_COLUMNS: readonly Column<Lock>[] = [
   {
     title: 'Free',
     cell: (lock) =>
-      `in ${formatDuration((lock.state === 'held' ? lock.expires_in : lock.retry_after_seconds) * 1000)}`,
+      `in ${formatRoughDuration((lock.state === 'held' ? lock.expires_in : lock.retry_after_seconds) * 1000)}`,
   },
   {
     title: 'Fencing token',

@@ -15,7 +15,7 @@ import {
   Table,
   TextFilter,
 } from '../components.tsx';
-import { escapeInvisible, formatCount, formatDateTime, formatTimeOfDay } from '../format.ts';
+import { escapeInvisible, formatNumber, formatDateTime, formatTimeOfDay } from '../format.ts';
 import { usePolling, useReads } from '../hooks.ts';
 import { useLiveLog } from '../live.ts';
 import { type LogExtent, type LogFilters, PAGE_ENTRIES, readEntryPage } from '../log-reads.ts';
@@ -190,7 +190,7 @@ function subjectsIn(entry: Entry, shown: number): JSX.Element | string {
         ])}
       {more > 0 && (
         <a class="soft" href={linkTo('log', String(entry.index))}>
-          {` and ${formatCount(more)} more`}
+          {` and ${formatNumber(more)} more`}
         </a>
       )}
     </>

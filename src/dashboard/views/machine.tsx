@@ -13,7 +13,7 @@ import {
   Time,
   WorkLink,
 } from '../components.tsx';
-import { formatAmount, formatCount, formatElapsed } from '../format.ts';
+import { formatAmount, formatNumber, formatElapsed } from '../format.ts';
 import { usePolling } from '../hooks.ts';
 import { shownTime } from '../moment.ts';
 import type { List } from '../responses.ts';
@@ -48,7 +48,7 @@ function Details({ machine }: { readonly machine: FleetMachine }): JSX.Element {
       <dl class="facts">
         <Fact name="GPUs">{gpusOf(machine)}</Fact>
         <Fact name="CPUs">{formatAmount(machine.cpu_milli / 1000)}</Fact>
-        <Fact name="Memory">{formatCount(Math.round(machine.memory_mib / 1024))} GiB</Fact>
+        <Fact name="Memory">{formatNumber(Math.round(machine.memory_mib / 1024))} GiB</Fact>
         <Fact name="Queues">{machine.queues.join(', ') || '–'}</Fact>
         <Fact name="Datacenter">{machine.datacenter ?? '–'}</Fact>
         <Fact name="State changed">
@@ -66,7 +66,7 @@ function Details({ machine }: { readonly machine: FleetMachine }): JSX.Element {
       )}
       <Card
         title="What runs"
-        aside={<a href={linkTo('work', '', { holder: node_id })}>{formatCount(held)} held</a>}
+        aside={<a href={linkTo('work', '', { holder: node_id })}>{formatNumber(held)} held</a>}
       >
         <GpuBoxes machine={machine} />
         <GpuOrderNote isShown={machine.gpu_use.length > 0} />

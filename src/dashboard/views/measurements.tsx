@@ -19,7 +19,7 @@ import {
   TextFilter,
 } from '../components.tsx';
 import { linkTo, type Route } from '../route.ts';
-import { formatAmount, formatCount, formatDateTime, formatDuration } from '../format.ts';
+import { formatAmount, formatNumber, formatDateTime, formatRoughDuration } from '../format.ts';
 
 /** Step length in seconds for each time range. A range has `STEPS` steps. Nodes close a window every 5 s. */
 const STEP_SECONDS = { '5 min': 5, '15 min': 15, '1 h': 60, '6 h': 360, '24 h': 1440 } as const;
@@ -38,7 +38,7 @@ const RATE: readonly Line<StatsStep>[] = [
 
 const COLUMNS: readonly Column<StatsStep>[] = [
   { title: 'From', cell: ({ at }) => formatDateTime(at) },
-  { title: 'Count', cell: (step) => formatCount(step.count), isNumber: true },
+  { title: 'Count', cell: (step) => formatNumber(step.count), isNumber: true },
   ...(['min', 'mean', 'p50', 'p95', 'p99', 'max'] as const).map((title) => ({
     title,
     cell: (step: StatsStep) => formatAmount(step[title]),
@@ -151,7 +151,7 @@ function Plots({ steps, seconds }: PlotsProps): JSX.Element {
         <Chart title="Rate" lines={RATE} samples={samples} />
       </div>
       <details>
-        <summary>Numbers, in steps of {formatDuration(seconds * 1000)}</summary>
+        <summary>Numbers, in steps of {formatRoughDuration(seconds * 1000)}</summary>
         <Table
           label="Measurements"
           columns={COLUMNS}

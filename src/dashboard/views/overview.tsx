@@ -15,7 +15,7 @@ import {
   WorkLink,
 } from '../components.tsx';
 import { findFirst } from '../find-first.ts';
-import { formatDuration } from '../format.ts';
+import { formatRoughDuration } from '../format.ts';
 import { type Getter, type PollResult, usePolling, useReads } from '../hooks.ts';
 import type { List, Queue, Stats, Work } from '../responses.ts';
 import { linkTo, type Route } from '../route.ts';
@@ -131,7 +131,7 @@ function pauseForLeases(took: number): number {
 const LEASE_COLUMNS: readonly Column<Work>[] = [
   { title: 'Item', cell: ({ work_id: id }) => <WorkLink id={id} /> },
   { title: 'Holder', cell: ({ claimed_by: holder }) => holder },
-  { title: 'Lease ends', cell: (item) => `in ${formatDuration(secondsLeftOf(item) * 1000)}` },
+  { title: 'Lease ends', cell: (item) => `in ${formatRoughDuration(secondsLeftOf(item) * 1000)}` },
 ];
 
 /** Returns the remaining lease time in seconds. */

@@ -14,7 +14,7 @@ import {
   PollView,
   TextFilter,
 } from '../components.tsx';
-import { formatCount } from '../format.ts';
+import { formatNumber } from '../format.ts';
 import { usePolling } from '../hooks.ts';
 import type { Queue } from '../responses.ts';
 import { linkTo, type Route, setQuery } from '../route.ts';
@@ -127,7 +127,7 @@ function OneQueue({ name }: { readonly name: string }): JSX.Element {
                 <ItemCount queue={queue} status={status} />
               </Fact>
             ))}
-            <Fact name="Full at">{formatCount(queue.limits.hard)}</Fact>
+            <Fact name="Full at">{formatNumber(queue.limits.hard)}</Fact>
           </dl>
         )}
       </PollView>

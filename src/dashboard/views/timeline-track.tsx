@@ -6,7 +6,7 @@ import type {
   TimelineRow,
   TimelineStep,
 } from '../../api/responses/overview.ts';
-import { formatCount, formatDateTime, formatElapsed } from '../format.ts';
+import { formatNumber, formatDateTime, formatElapsed } from '../format.ts';
 import { linkAt, showTime } from '../route.ts';
 import { assignLanes, positionOf, type Window } from '../timeline-layout.ts';
 
@@ -52,7 +52,7 @@ function Steps({ parts, window }: PartProps<TimelineStep>): JSX.Element {
         const red = Math.max(20, (100 * failed) / Math.max(1, failed + completed));
         return (
           <g key={start} class="step">
-            <title>{`${formatDateTime(start)}: ${formatCount(completed)} completed, ${formatCount(failed)} failed, ${formatCount(running)} running`}</title>
+            <title>{`${formatDateTime(start)}: ${formatNumber(completed)} completed, ${formatNumber(failed)} failed, ${formatNumber(running)} running`}</title>
             <rect class={completed === 0 ? 'running' : 'completed'} {...span} height="100%" />
             {failed > 0 && <rect class="failed" {...span} y={`${100 - red}%`} height={`${red}%`} />}
           </g>

@@ -16,7 +16,7 @@ import { linkTo, type Route } from '../route.ts';
 import { useHasRole } from '../session.tsx';
 import { COMPLETED_RUNS } from '../story-reads.ts';
 import { HistoryPage, type HistoryPart } from '../story.tsx';
-import { formatCount, formatDateTime } from '../format.ts';
+import { formatNumber, formatDateTime } from '../format.ts';
 
 /** The runs come from the log, because their items are removed some time after they end. */
 const RUNS: HistoryPart = { name: 'runs', title: 'Completed runs', select: COMPLETED_RUNS };
@@ -37,7 +37,7 @@ const COLUMNS: readonly Column<Training>[] = [
     title: 'New games',
     sortBy: (row) => row.new_games,
     cell: ({ new_games, thresholds }) =>
-      `${formatCount(new_games)} of ${formatCount(thresholds.min_games)}`,
+      `${formatNumber(new_games)} of ${formatNumber(thresholds.min_games)}`,
     isNumber: true,
   },
   {

@@ -20,7 +20,7 @@ import {
 import { linkTo, type Route } from '../route.ts';
 import { HistoryPage } from '../story.tsx';
 import { useHasRole } from '../session.tsx';
-import { escapeInvisible, formatAgo, formatCount } from '../format.ts';
+import { escapeInvisible, formatAgo, formatNumber } from '../format.ts';
 
 const COLUMNS: readonly Column<Webhook>[] = [
   {
@@ -32,7 +32,7 @@ const COLUMNS: readonly Column<Webhook>[] = [
   {
     title: 'Delivered',
     sortBy: (row) => row.delivered,
-    cell: ({ delivered }) => formatCount(delivered),
+    cell: ({ delivered }) => formatNumber(delivered),
     isNumber: true,
   },
   {
@@ -44,7 +44,7 @@ const COLUMNS: readonly Column<Webhook>[] = [
   {
     title: 'Dropped',
     sortBy: (row) => row.dropped,
-    cell: ({ dropped }) => formatCount(dropped),
+    cell: ({ dropped }) => formatNumber(dropped),
     isNumber: true,
   },
   {

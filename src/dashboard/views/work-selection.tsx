@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Status } from '../../base/work-statuses.ts';
 import { changeAll, findAll, type Run, type Source, statusesFor } from '../bulk.ts';
 import { ErrorMessage } from '../components.tsx';
-import { escapeInvisible, formatCount, formatCounted } from '../format.ts';
+import { escapeInvisible, formatNumber, formatCount } from '../format.ts';
 import { isPast } from '../moment.ts';
 import type { Work } from '../responses.ts';
 import { useHasRole } from '../session.tsx';
@@ -140,7 +140,7 @@ async function confirmAndChange(props: BulkProps, run: Run): Promise<void> {
   const found = selected.length === 0 ? await findAll(source, statuses, run) : here;
   run.report('');
   if (found.length === 0) return run.report('No item matches any more.');
-  if (window.confirm(`${verb.title} ${formatCounted(found.length, 'item')}?`))
+  if (window.confirm(`${verb.title} ${formatCount(found.length, 'item')}?`))
     await changeAll(verb, { found, statuses }, run);
 }
 
@@ -150,7 +150,7 @@ function labelOf(props: BulkProps): string | undefined {
   if (length === 0) return undefined;
   return selected.length === 0
     ? `${verb.title} all that match…`
-    : `${verb.title} ${formatCount(length)} selected…`;
+    : `${verb.title} ${formatNumber(length)} selected…`;
 }
 
 function BulkButton(props: BulkProps): JSX.Element | null {

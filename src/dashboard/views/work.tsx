@@ -19,7 +19,7 @@ import {
   Time,
   WorkLink,
 } from '../components.tsx';
-import { escapeInvisible, formatCount, formatElapsed } from '../format.ts';
+import { escapeInvisible, formatNumber, formatElapsed } from '../format.ts';
 import { usePolling } from '../hooks.ts';
 import { readMoment } from '../moment.ts';
 import { getAt } from '../past-reads.ts';
@@ -164,7 +164,7 @@ const TABS: readonly (readonly [title: string, status: StatusName | ''])[] = [
 
 function countOf({ by_status }: Pick<Stats, 'by_status'>, tab: StatusName | ''): string {
   const statuses = tab === '' ? STATUSES : expandStatuses([tab]);
-  return formatCount(statuses.reduce((sum, status) => sum + by_status[status], 0));
+  return formatNumber(statuses.reduce((sum, status) => sum + by_status[status], 0));
 }
 
 /** The node counts only by queue and status, so the tabs have no counts beside any other filter. */
