@@ -1,6 +1,6 @@
 /**
  * A demo for new users, with items in a dedicated queue and workers that run in the page. Each worker claims an item,
- * waits briefly and completes it. One attempt in eight fails and is retried.
+ * waits briefly and completes it. Every eighth item fails its first attempt and is retried.
  */
 import type { Work } from './responses.ts';
 import { send } from './api.ts';
@@ -45,8 +45,8 @@ async function worker(number: number): Promise<void> {
   }
 }
 
-async function finish({ work_id: id, token }: Work): Promise<void> {
-  const isFailure = Math.random() < 1 / FAILS_ONE_IN;
+async function finish({ work_id: id, token, attempts }: Work): Promise<void> {
+  const isFailure = attempts === 1 && Number(id.split('-').at(-1)) % FAILS_ONE_IN === 0;
   const path = `/v1/work/${encodeURIComponent(id)}`;
   if (isFailure)
     await send('POST', `${path}/fail`, { token, error: 'the sample fails now and then' });
