@@ -24,6 +24,7 @@ import {
   baseHistory,
   historyFrames,
   deriveGroupHistory,
+  HISTORIES_SINCE,
 } from '../../projections/state-machine/histories.ts';
 import { RULES_VERSION } from '../../projections/state-machine/rules.ts';
 import { sealedLog } from '../../projections/groups/sealed-logs.ts';
@@ -178,7 +179,7 @@ function planHistory(
   return {
     history: deriveGroupHistory(ofMain, group),
     base: baseHistory(header.cluster_id, group),
-    raisesRules: rules < 2,
+    raisesRules: rules < HISTORIES_SINCE,
   };
 }
 
