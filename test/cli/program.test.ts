@@ -191,3 +191,13 @@ test('the help lists each command with the usage that its family declares', asyn
   // An unknown first word loads every family.
   expect(await quorate(['--help'])).toEqual(await quorate(['unknown', '--help']));
 });
+
+test.each([
+  ['worker', '--gpu', 'auto', '--url', '127.0.0.1:1', '--', process.execPath],
+  ['agent', '--gpu', 'auto', '--join', '127.0.0.1:1'],
+])('%s --gpu auto without nvidia-smi is wrong usage', async (...words) => {
+  expect(await quorate(words, { PATH: await temporaryDirectory() })).toMatchObject({
+    exit: EXIT.usage,
+    err: expect.stringMatching(/^quorate: --gpu auto got no GPU/),
+  });
+});

@@ -1,4 +1,4 @@
-/** Delays and deadlines that an AbortSignal can cancel. */
+/** Deadlines that an AbortSignal can cancel. */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
 export { sleep as pause } from '../../base/sleep.ts';

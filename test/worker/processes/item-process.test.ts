@@ -13,6 +13,7 @@ import type { ClaimedWork, WorkContext } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { isRunning } from '../../support/processes/is-running.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
 
 /** The fields that the command is given. */
 const ITEM = {
@@ -197,7 +198,7 @@ describe('a command', () => {
   });
 });
 
-describe.runIf(process.platform === 'linux')('the processes of an item', () => {
+describe.skipIf(lacks('/proc'))('the processes of an item', () => {
   /** Starts a process that ignores SIGTERM and loses its parent, and prints its pid. */
   const orphan = (prefix: string): string =>
     `(${prefix} sh -c 'trap "" TERM; echo $$; exec sleep 600 >&-' 2>&- &) | cat`;
