@@ -1,5 +1,5 @@
 /**
- * Says what a CPU profile of Node found: functions by the time spent in themselves, and in all they call.
+ * Prints the functions of a Node.js CPU profile, sorted by self time or total time.
  *
  *     npx tsx tools/profile.ts <file.cpuprofile> [how many] [total]
  */
@@ -43,7 +43,7 @@ for (const [at, sample] of profile.samples.entries())
 const nodes = new Map(profile.nodes.map((node) => [node.id, node]));
 const times = new Map<string, Times>();
 
-/** Adds up a subtree; a function that is on the stack already counts its total once. */
+/** Returns the time of a subtree. Recursive calls count only once towards a function's total. */
 function visit(id: number, above: ReadonlySet<string>): number {
   const node = nodes.get(id)!;
   const place = placeOf(node);

@@ -1,7 +1,6 @@
 /**
- * The log of a stopped node, read straight from its directory: frames, and what each entry led to.
- *
- * It opens the store, which rewrites some of LevelDB's files: for directories made to be thrown away.
+ * Reads the entries and outcomes of a stopped node from its data directory. Opening the store rewrites some LevelDB files,
+ * so use this only on disposable directories.
  */
 import { randomUUID } from 'node:crypto';
 import { decodeEntry, type Entry } from '../src/log/format/command.ts';
@@ -27,7 +26,7 @@ export async function openLog(directory: string, nodeId: string = NODE_ID): Prom
       throw cause;
     },
   });
-  // The only voter has it on its disk, or all voters hold the same: all of it is committed.
+  // The entire log is committed, because this node is the only voter or all voters have the same log.
   log.setCommitted(MAIN, log.bounds(MAIN).last);
   return log;
 }

@@ -1,26 +1,26 @@
 /**
- * Runs clusters under seeded faults in virtual time and says whether every law held. One seed decides
- * everything; a seed that fails is shrunk and told as a story.
+ * Simulates clusters under faults in virtual time, and checks their invariants (laws). A seed determines the entire run. A
+ * failing run is shrunk, and its events are printed.
  *
- *     npm run simulate                                     whole nodes, a hundred seeds
+ *     npm run simulate                                     whole nodes, 50 seeds
  *     npm run simulate -- --seed 42 --nodes 3 --minutes 2 --faults all
- *     npm run simulate -- --tier build                     a thousand seeds, and some that are fresh
+ *     npm run simulate -- --tier build                     100 fixed seeds and 50 random ones
  *     npm run simulate -- --nodes core --voters 5 --minutes 0.1 --faults crash,partition
  *
- * Whole nodes have simulated disks, networks, clocks and clients around their real code; `--nodes core`
- * simulates only the cores of one Raft group, many more of them a second.
+ * Whole nodes run their real code with simulated disks, networks, clocks and clients. `--nodes core` simulates only the
+ * cores of one Raft group, which is much faster.
  */
 import { randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { CommanderError } from 'commander';
 import { Figures } from '../test/support/simulation/story.ts';
-import { type Failed, runSeeds } from './simulate/crew.ts';
-import type { Ran } from './simulate/kinds.ts';
-import { again, type Asked, KINDS, read } from './simulate/options.ts';
+import { type SeedFailure, runSeeds } from './simulate/crew.ts';
+import type { RunResult } from './simulate/kinds.ts';
+import { repeatCommand, type Simulation, KINDS, parseOptions } from './simulate/options.ts';
 import { Progress } from './simulate/progress.ts';
 import { figure, plainTable, seconds } from './table.ts';
 
-/** Fresh seeds are drawn between these: above those that anybody counts to, below what a seed may be. */
+/** The range of random seeds: above those of the tiers, and safely below the largest valid seed. */
 const FRESH_LEAST = 1_000_000;
 const FRESH_MOST = 2 ** 31 - 1_000_000;
 
@@ -36,18 +36,18 @@ function showFigures(figures: Figures): void {
   );
 }
 
-function add(total: Figures, { figures }: Ran): void {
+function add(total: Figures, { figures }: RunResult): void {
   for (const [what, count] of figures) total.count(what, count);
 }
 
-async function shrunk({ kind, wanted, story }: Asked, seed: number): Promise<void> {
+async function printShrunk({ kind, wanted, story }: Simulation, seed: number): Promise<void> {
   console.error('shrinking');
   console.error(await KINDS[kind].shrunk(seed, wanted, story));
 }
 
-/** One seed, with its story. @returns whether every law held */
-async function one(asked: Asked, seed: number): Promise<boolean> {
-  const { kind, wanted, story } = asked;
+/** Runs one seed and prints its events. Returns whether all invariants held. */
+async function runOne(simulation: Simulation, seed: number): Promise<boolean> {
+  const { kind, wanted, story } = simulation;
   const { told, lines, ...ran } = await KINDS[kind].told(seed, wanted);
   const last = lines.slice(Math.max(0, lines.length - story));
   console.log(told);
@@ -59,7 +59,7 @@ async function one(asked: Asked, seed: number): Promise<boolean> {
   showFigures(total);
   console.log(`\ntrace ${ran.fingerprint.toString(16).padStart(8, '0')}`);
   console.log(`seed ${seed} ${ran.isBroken ? 'breaks a law' : 'kept every law'}`);
-  if (ran.isBroken) await shrunk(asked, seed);
+  if (ran.isBroken) await printShrunk(simulation, seed);
   return !ran.isBroken;
 }
 
@@ -67,20 +67,20 @@ function* numbered(from: number, count: number): Generator<number, void> {
   for (let seed = from; seed < from + count; seed += 1) yield seed;
 }
 
-async function told(asked: Asked, { seed, how }: Failed): Promise<void> {
+async function reportFailure(simulation: Simulation, { seed, how }: SeedFailure): Promise<void> {
   console.error(`seed ${seed} ${how === undefined ? 'breaks a law' : `fails: ${how}`}`);
-  console.error(`again: ${again(asked, seed)}`);
-  // What does not come to rest would not do so now.
-  if (how === undefined) await shrunk(asked, seed);
+  console.error(`again: ${repeatCommand(simulation, seed)}`);
+  // Do not shrink a seed that hung or crashed, because it would do the same to this process.
+  if (how === undefined) await printShrunk(simulation, seed);
 }
 
-/** Seeds in a row. @returns whether every law held in all of them */
-async function many(asked: Asked, from: number, seeds: number): Promise<boolean> {
-  const { kind, wanted, processes } = asked;
+/** Runs consecutive seeds. Returns whether all invariants held. */
+async function runMany(simulation: Simulation, from: number, seeds: number): Promise<boolean> {
+  const { kind, wanted, processes } = simulation;
   const total = new Figures();
   const started = performance.now();
   const progress = new Progress(seeds);
-  const onRan = (ran: Ran): void => {
+  const onRan = (ran: RunResult): void => {
     add(total, ran);
     progress.step();
   };
@@ -93,7 +93,7 @@ async function many(asked: Asked, from: number, seeds: number): Promise<boolean>
   });
   progress.stop();
   if (failed !== undefined) {
-    await told(asked, failed);
+    await reportFailure(simulation, failed);
     return false;
   }
   const took = performance.now() - started;
@@ -104,23 +104,25 @@ async function many(asked: Asked, from: number, seeds: number): Promise<boolean>
   return true;
 }
 
-/** Seeds that are others every time; where they begin is said, so that anybody can repeat them. */
-async function fresh(asked: Asked): Promise<boolean> {
-  if (asked.fresh === 0) return true;
+/** Runs seeds from a random start, which is printed so that the run can be repeated. */
+async function runFresh(simulation: Simulation): Promise<boolean> {
+  if (simulation.fresh === 0) return true;
   const from = randomInt(FRESH_LEAST, FRESH_MOST);
-  console.log(`\n${asked.fresh} fresh seeds, from ${from} on`);
-  return many(asked, from, asked.fresh);
+  console.log(`\n${simulation.fresh} fresh seeds, from ${from} on`);
+  return runMany(simulation, from, simulation.fresh);
 }
 
-async function simulate(asked: Asked): Promise<boolean> {
-  if (asked.seed !== undefined) return one(asked, asked.seed);
-  return (await many(asked, asked.from, asked.seeds)) && (await fresh(asked));
+async function simulate(simulation: Simulation): Promise<boolean> {
+  if (simulation.seed !== undefined) return runOne(simulation, simulation.seed);
+  return (
+    (await runMany(simulation, simulation.from, simulation.seeds)) && (await runFresh(simulation))
+  );
 }
 
-/** Undefined where the words ask for help, or mean nothing: that has been said. */
-function asked(): Asked | undefined {
+/** Parses the command line. Returns undefined after printing the help or a usage error. */
+function parseArguments(): Simulation | undefined {
   try {
-    return read(process.argv.slice(2));
+    return parseOptions(process.argv.slice(2));
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     process.exitCode = error.exitCode;
@@ -128,5 +130,5 @@ function asked(): Asked | undefined {
   }
 }
 
-const wanted = asked();
+const wanted = parseArguments();
 if (wanted !== undefined && !(await simulate(wanted))) process.exitCode = 1;

@@ -1,4 +1,4 @@
-/** Tables for people: plain text with aligned columns on a terminal, Markdown in files. */
+/** Formats tables as aligned plain text or as Markdown. */
 
 export interface TableColumn {
   readonly title: string;
@@ -39,7 +39,7 @@ export function markdownTable({ columns, rows }: TextTable): string {
   return [line(columns.map(({ title }) => title)), line(rule), ...rows.map(line)].join('\n');
 }
 
-/** 1234567 → "1 234 567", with as many decimals as make sense below a hundred. */
+/** Formats 1234567 as "1 234 567". Fractional values below 100 get one or two decimals. */
 export function figure(value: number): string {
   if (!Number.isFinite(value)) return '–';
   const decimals = decimalsFor(Math.abs(value));

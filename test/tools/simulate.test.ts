@@ -1,13 +1,13 @@
-/** What the simulator can be asked for. */
+/** The command-line options of the simulator. */
 import { CommanderError } from 'commander';
 import { expect, test } from 'vitest';
-import { again, read } from '../../tools/simulate/options.ts';
+import { repeatCommand, parseOptions } from '../../tools/simulate/options.ts';
 
-/** What is said instead of a run. */
+/** Returns the usage error or help text for these arguments. */
 function refusal(...words: readonly string[]): string {
   let said = '';
   try {
-    read(words, (text) => (said += text));
+    parseOptions(words, (text) => (said += text));
   } catch (error) {
     expect(error).toBeInstanceOf(CommanderError);
     return said;
@@ -15,31 +15,33 @@ function refusal(...words: readonly string[]): string {
   throw new Error('it was taken');
 }
 
-test('one seed, the number of nodes, the minutes and the faults can be said', () => {
-  const asked = read('--seed 42 --nodes 3 --minutes 2 --faults crash,partition'.split(' '));
-  expect(asked).toMatchObject({ kind: 'whole', seed: 42 });
-  expect(asked.wanted).toEqual({
+test('one seed, the number of nodes, the minutes and the faults are parsed', () => {
+  const simulation = parseOptions(
+    '--seed 42 --nodes 3 --minutes 2 --faults crash,partition'.split(' '),
+  );
+  expect(simulation).toMatchObject({ kind: 'whole', seed: 42 });
+  expect(simulation.wanted).toEqual({
     nodes: 3,
     voters: undefined,
     milliseconds: 120_000,
     faults: ['crash', 'partition'],
   });
-  expect(read(['--faults', 'all']).wanted.faults).toBeUndefined();
+  expect(parseOptions(['--faults', 'all']).wanted.faults).toBeUndefined();
 });
 
 test('whole nodes or cores are simulated, with voters as wanted', () => {
-  expect(read(['--nodes', 'core', '--voters', '5'])).toMatchObject({
+  expect(parseOptions(['--nodes', 'core', '--voters', '5'])).toMatchObject({
     kind: 'core',
     wanted: { voters: 5, nodes: undefined },
   });
-  expect(read([])).toMatchObject({ kind: 'whole', from: 1, seeds: 50, fresh: 0 });
+  expect(parseOptions([])).toMatchObject({ kind: 'whole', from: 1, seeds: 50, fresh: 0 });
 });
 
 test('the tier of a build has fresh seeds, too; a number of seeds has none', () => {
-  const build = read(['--tier', 'build']);
+  const build = parseOptions(['--tier', 'build']);
   expect(build.seeds).toBeGreaterThanOrEqual(100);
   expect(build.fresh).toBeGreaterThan(0);
-  expect(read(['--tier', 'build', '--seeds', '7'])).toMatchObject({ seeds: 7, fresh: 0 });
+  expect(parseOptions(['--tier', 'build', '--seeds', '7'])).toMatchObject({ seeds: 7, fresh: 0 });
 });
 
 test.each([
@@ -52,7 +54,7 @@ test.each([
   [['--seed', 'one'], 'A whole number is wanted'],
   [['--seed', '1', '--from', '2'], "'--seed <s>' cannot be used with option '--from <seed>'"],
   [['--seeds', '0'], 'At least 1'],
-])('%j is refused with what would be right', (words, expected) => {
+])('%j is refused with a hint', (words, expected) => {
   expect(refusal(...words)).toContain(expected);
 });
 
@@ -67,13 +69,13 @@ test.each([
   ['--nodes core --voters 5'],
   ['--tier build'],
   [''],
-])('the command that repeats a seed of "%s" runs what was run', (words) => {
-  const asked = read(words.split(' ').filter((word) => word !== ''));
-  const command = again(asked, 99);
+])('the command that repeats a seed of "%s" has the same options', (words) => {
+  const simulation = parseOptions(words.split(' ').filter((word) => word !== ''));
+  const command = repeatCommand(simulation, 99);
   expect(command).toMatch(/^npm run simulate -- --seed 99/);
-  expect(read(command.split(' ').slice(4))).toMatchObject({
+  expect(parseOptions(command.split(' ').slice(4))).toMatchObject({
     seed: 99,
-    kind: asked.kind,
-    wanted: asked.wanted,
+    kind: simulation.kind,
+    wanted: simulation.wanted,
   });
 });

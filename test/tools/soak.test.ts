@@ -35,11 +35,11 @@ async function broken(feeder: Client, samples: Samples): Promise<readonly string
   return claims.filter(({ holds }) => !holds).map(({ claim }) => claim);
 }
 
-test('a quiet run keeps every promise', async () => {
+test('a quiet run passes all checks', async () => {
   expect(await broken(fleetWith([{ node_id: 'w1', event: 'alive' }]), quietRun())).toEqual([]);
 });
 
-test('a machine that was found dead, another leader and a failed attempt are told', async () => {
+test('a machine that was found dead, another leader and a failed attempt are reported', async () => {
   const samples = quietRun(({ minute }) => ({ term: minute < 5 ? 1 : 2 }));
   expect(await broken(fleetWith([{ node_id: 'w1', event: 'dead' }], 1), samples)).toEqual([
     'no machine was suspected or found dead',
@@ -58,7 +58,7 @@ test('memory may grow by the rows, and no more', async () => {
   expect(await broken(fleetWith([]), growing(false))).toEqual(['memory stayed, but for the rows']);
 });
 
-test('workers that grow are told', async () => {
+test('memory growth of workers is reported', async () => {
   const samples = quietRun(({ minute }) => ({ worker: 60 + 10 * minute }));
   expect(await broken(fleetWith([]), samples)).toEqual(['the memory of the workers stayed']);
 });

@@ -61,7 +61,7 @@ function secondNode(audit: Partial<Audit>): readonly Audit[] {
   return [AUDIT, { ...AUDIT, ...audit }, AUDIT];
 }
 
-test('a run in which everything went as promised breaks no claim', () => {
+test('a correct run passes all checks', () => {
   expect(broken({})).toEqual([]);
   const single = { standings: STANDINGS.slice(0, 1), exitCodes: [0], successor: undefined };
   expect(broken({ ...single, heardFrom: 1 }, [AUDIT])).toEqual([]);
@@ -98,11 +98,11 @@ test.each<[string, Partial<RunFigures>, readonly Audit[]]>([
     {},
     secondNode({ replayed: { ...REPLAYED, roots: { work: 'another' } } }),
   ],
-])('one thing that is not so is told, and only that: %s', (claim, run, audits) => {
+])('a single violation fails only its own check: %s', (claim, run, audits) => {
   expect(broken(run, audits)).toEqual([claim]);
 });
 
-test('nodes that hold different tables are told, even where each agrees with its own log', () => {
+test('nodes that hold different tables are reported, even if each agrees with its own log', () => {
   const standings = STANDINGS.map((standing) =>
     standing.id === 'node-2' ? { ...standing, digest: 'another' } : standing,
   );

@@ -1,11 +1,11 @@
 /**
- * The benchmarks, by name, or the standard set:
+ * Runs the named benchmarks, or the standard set:
  *
  *     npm run bench -- stream --rounds 5
- *     npm run bench -- --markdown all.md   the standard set; docs/benchmarks.md says what it means
+ *     npm run bench -- --markdown all.md   the standard set, described in docs/benchmarks.md
  *
- * Ours and the peer run in alternating rounds on the same disk; load comes from processes of its own; a
- * node that served durable commands is killed and everything it acknowledged looked up.
+ * Quorate and its peer run in alternating rounds on the same disk, under load from separate processes. After a round of
+ * writes a node is killed, and every acknowledged command is looked up in its log.
  */
 import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';
@@ -81,23 +81,23 @@ interface Options {
 function positive(text: string): number {
   const value = Number(text);
   if (Number.isFinite(value) && value > 0) return value;
-  throw new InvalidArgumentError('a positive number is wanted');
+  throw new InvalidArgumentError('Expected a positive number.');
 }
 
 const program = new Command('bench')
-  .description('Measures one node, and three, against the goals and against peers on this machine.')
+  .description('Measures Quorate on this machine, and compares it with etcd, BullMQ and Serf.')
   .argument(
     '[names...]',
-    `which: ${BENCHMARKS.map(({ name, number }) => `${name} (${number})`).join(', ')}. Default: the standard set`,
+    `benchmarks to run: ${BENCHMARKS.map(({ name, number }) => `${name} (${number})`).join(', ')}. Default: the standard set`,
   )
-  .option('--rounds <n>', 'rounds of each', positive, 5)
+  .option('--rounds <n>', 'rounds of each benchmark', positive, 5)
   .option('--seconds <s>', 'how long a round measures', positive, 4)
   .option('--in-flight <n>', 'operations in flight, where that can be chosen', positive)
-  .option('--command <load>', `what is proposed: ${WORKLOAD_NAMES.join(', ')}`)
+  .option('--command <load>', `the workload: ${WORKLOAD_NAMES.join(', ')}`)
   .option('--entries <n>', 'entries of prepared logs', positive, 1_000_000)
   .option(
     '--jobs <n>',
-    'jobs that wait for the workers: more than a round completes',
+    'jobs to add before a round; must exceed what the workers complete',
     positive,
     400_000,
   )
@@ -115,18 +115,18 @@ const program = new Command('bench')
   )
   .option('--workers <n>', 'workers of `rough-night`', positive, 20)
   .option('--seed <n>', 'decides the jobs and faults of `rough-night`', positive, 1)
-  .option('--against <peer>', 'only peers with this in their name; none: ours alone')
+  .option('--against <peer>', 'only peers with this in their name; "none" measures only Quorate')
   .option('--program <file>', 'the built command to measure, of this checkout or another', PROGRAM)
   .option('--directory <path>', 'where data directories are made', DEFAULT_DIRECTORY)
   .option('--reuse <path>', 'keep the log of `past` and `why` in this directory, and use it again')
   .option('--profile <path>', 'leave CPU profiles of the nodes in this directory')
   .option('--json <file>', 'also write the figures as JSON')
-  .option('--markdown <file>', 'also write them as tables for a page')
-  .option('--force', 'measure although others use the machine')
-  .showHelpAfterError('(--help shows what there is)');
+  .option('--markdown <file>', 'also write the figures as Markdown')
+  .option('--force', 'measure even if the machine is busy')
+  .showHelpAfterError('(--help lists the options)');
 
-function chosen(names: readonly string[]): readonly Benchmark[] {
-  if (names.length === 0) return chosen(Object.keys(PUBLISHED));
+function selectBenchmarks(names: readonly string[]): readonly Benchmark[] {
+  if (names.length === 0) return selectBenchmarks(Object.keys(PUBLISHED));
   return names.flatMap((name) => {
     const found = BENCHMARKS.filter(
       (one) => one.name === name || one.number === name.toUpperCase(),
@@ -165,8 +165,8 @@ function settingsOf(options: Options, { minutes = 30 }: Benchmark): Settings {
   };
 }
 
-/** Written after each benchmark: what comes later may take an hour, or break off. */
-async function written(reports: readonly Report[], facts: MachineFacts, options: Options) {
+/** Called after each benchmark, because the next one may take an hour or fail. */
+async function writeReports(reports: readonly Report[], facts: MachineFacts, options: Options) {
   const { json, markdown } = options;
   if (json !== undefined)
     await writeFile(json, `${JSON.stringify({ machine: facts, reports }, null, 2)}\n`);
@@ -174,15 +174,15 @@ async function written(reports: readonly Report[], facts: MachineFacts, options:
     await writeFile(markdown, [machineLine(facts), '', ...reports.map(markdownReport)].join('\n'));
 }
 
-/** A benchmark that breaks off says so, and the next one begins. @throws Busy */
-async function reportOf(benchmark: Benchmark, settings: Settings): Promise<Report> {
+/** Runs a benchmark. Any error except Busy becomes a failure in the report, so that the next benchmark still runs. */
+async function runBenchmark(benchmark: Benchmark, settings: Settings): Promise<Report> {
   const { number, name, title } = benchmark;
   try {
     return await benchmark.run(settings);
-  } catch (fault) {
-    if (fault instanceof Busy) throw fault;
-    console.error(fault);
-    const failures = [`it broke off: ${(fault as Error).message}`];
+  } catch (error) {
+    if (error instanceof Busy) throw error;
+    console.error(error);
+    const failures = [`the benchmark failed: ${(error as Error).message}`];
     return { number, name, title, figures: [], notes: [], failures };
   }
 }
@@ -193,21 +193,21 @@ async function main(): Promise<void> {
   const facts = await machineFacts();
   console.log(machineLine(facts));
   const reports: Report[] = [];
-  for (const benchmark of chosen(program.args)) {
+  for (const benchmark of selectBenchmarks(program.args)) {
     console.error(`${benchmark.number} ${benchmark.title}`);
     const settings = { ...settingsOf(options, benchmark), ...publishedSizes(benchmark) };
-    const report = await reportOf(benchmark, settings);
+    const report = await runBenchmark(benchmark, settings);
     console.log(plainReport(report));
     reports.push(report);
-    await written(reports, facts, options);
+    await writeReports(reports, facts, options);
   }
   if (reports.some(({ failures }) => failures.length > 0)) process.exitCode = 1;
 }
 
 try {
   await main();
-} catch (fault) {
-  if (!(fault instanceof Busy)) throw fault;
-  console.error(fault.message);
+} catch (error) {
+  if (!(error instanceof Busy)) throw error;
+  console.error(error.message);
   process.exitCode = 3;
 }

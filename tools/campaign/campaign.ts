@@ -1,14 +1,13 @@
 /**
- * Real clusters under faults, judged by what their clients saw.
+ * Injects faults into a real cluster, and checks the history that its clients record.
  *
  *     npm run campaign
  *     npm run campaign -- --nodes 5 --seed 7 --minutes 10 --clients 40 --faults kill,isolate --dir /var/tmp/c
  *     npm run campaign -- --network namespaces
- *     npm run campaign -- --directory /var/tmp/c --seed 8      again and again, on the same cluster
- *     npm run campaign -- --judge /var/tmp/c                   what was kept, once more, without a cluster
+ *     npm run campaign -- --directory /var/tmp/c --seed 8      reuses the cluster of earlier runs
+ *     npm run campaign -- --judge /var/tmp/c                   checks saved histories, without a cluster
  *
- * Ends with 1 where anything is not as promised, and keeps the directory then: the history, what nodes
- * said, and their data. `docs/campaign.md` says how to read them.
+ * If a check fails, exits with 1 and keeps the history and the nodes' logs and data. See `docs/campaign.md`.
  */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -42,7 +41,7 @@ function positive(text: string): number {
   throw new InvalidArgumentError('a positive number is wanted');
 }
 
-/** What is kept has no disks in memory. @throws naming all there are */
+/** Validates `--faults`. `fill` needs an in-memory disk, so it is unavailable with `--directory`. */
 function faultsOf({ faults, network, directory }: Options): readonly string[] {
   const known = faultsIn(network)
     .map(({ name }) => name)
@@ -92,7 +91,7 @@ const faults = faultsOf(options);
 const milliseconds = options.minutes * 60_000;
 const directory = await directoryFor(options);
 
-// What it started ends with it.
+// Exit explicitly, so that the exit handlers stop the child processes.
 process.on('SIGINT', () => process.exit(130));
 process.on('SIGTERM', () => process.exit(143));
 const progress = progressOn(process.stderr, milliseconds);
@@ -113,10 +112,10 @@ if (result.breaches.length > 0) {
   console.log(`\n${result.breaches.length} breaches; everything is kept in ${directory}`);
   for (const breach of result.breaches) console.log(`\n${breach}`);
 }
-// Everything is ended; but Node 20 may look for ever for the end of what sockets were asked (nodejs/node, 47748).
+// Exit explicitly, because Node 20 can hang on pending socket requests (nodejs/node, 47748).
 process.exit(result.breaches.length > 0 ? 1 : 0);
 
-/** @returns how the process ends */
+/** Checks the saved histories, and returns the exit code. */
 async function judge(path: string): Promise<number> {
   const judgements = await judgeAgain(path).catch((error: Error) => command.error(error.message));
   for (const { operations, verdict, breaches } of judgements) {

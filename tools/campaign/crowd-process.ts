@@ -1,16 +1,19 @@
-/** The process of a crowd: runs the clients until it is told to stop, or nobody is there any more. */
+/** The child process that runs the clients, until its parent sends `stop` or disconnects. */
 import { Clients } from '../../test/support/linearizability/clients.ts';
 import { Recorder } from '../../test/support/linearizability/history.ts';
 import type { CrowdOptions, FromCrowd, ToCrowd } from './crowd.ts';
 
-const TELL_MS = 250;
+const REPORT_MS = 250;
 
 const options = JSON.parse(process.argv[2] ?? '') as CrowdOptions;
 let urls: readonly string[] = [];
 
 const recorder = await Recorder.open(options.history);
 const clients = Clients.start({ ...options, recorder, urls: () => urls });
-const telling = setInterval(() => tell({ kind: 'tally', tally: clients.tally }), TELL_MS);
+const reportTimer = setInterval(
+  () => sendToParent({ kind: 'tally', tally: clients.tally }),
+  REPORT_MS,
+);
 
 process.on('disconnect', () => process.exit());
 process.on('message', (message: ToCrowd) => {
@@ -18,7 +21,7 @@ process.on('message', (message: ToCrowd) => {
   else void stop();
 });
 
-function tell(message: FromCrowd): void {
+function sendToParent(message: FromCrowd): void {
   process.send?.(message);
 }
 
@@ -28,7 +31,7 @@ async function stop(): Promise<void> {
     (error: Error) => error.message,
   );
   await recorder.close();
-  clearInterval(telling);
-  tell({ kind: 'tally', tally: clients.tally });
-  tell({ kind: 'over', failure });
+  clearInterval(reportTimer);
+  sendToParent({ kind: 'tally', tally: clients.tally });
+  sendToParent({ kind: 'over', failure });
 }

@@ -1,11 +1,6 @@
 /**
- * The clients of a campaign in a process of their own, so that what they do does not slow down the proxies,
- * through which nodes talk.
- *
- * ```
- *  campaign ── urls, whenever they change; then stop ──▶ crowd
- *           ◀─ tally, every moment; then over, or why ──
- * ```
+ * Runs the clients of a campaign in a child process, so that they do not slow down the proxies between the nodes. The
+ * parent sends the node URLs whenever they change, and the child reports its counters periodically.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
@@ -15,16 +10,16 @@ export interface CrowdOptions {
   readonly seed: number;
   readonly clients: number;
   readonly objects: number;
-  /** Of which campaign in this place they are: each begins with objects nobody knows. */
+  /** The number of this campaign in its directory. Each campaign uses new objects. */
   readonly round: number;
   readonly leaseMs: number;
-  /** What a client rests between two operations. */
+  /** A client's pause between two operations. */
   readonly paceMs: number;
-  /** Where the history goes. */
+  /** The path of the history file. */
   readonly history: string;
 }
 
-/** Who serves, in the order of their weight. */
+/** A message to the child process. A URL that is repeated in `urls` gets more requests. */
 export type ToCrowd =
   { readonly kind: 'urls'; readonly urls: readonly string[] } | { readonly kind: 'stop' };
 
@@ -32,50 +27,50 @@ export type FromCrowd =
   | { readonly kind: 'tally'; readonly tally: Tally }
   | { readonly kind: 'over'; readonly failure: string | undefined };
 
-/** Who serves is looked at so often. */
-const LOOK_MS = 50;
+/** How often the node URLs are checked for changes. */
+const POLL_MS = 50;
 
 export class Crowd {
   readonly #child: ChildProcess;
-  readonly #looking: NodeJS.Timeout;
-  /** With why, if not in order. */
-  readonly #over: Promise<string | undefined>;
+  readonly #pollTimer: NodeJS.Timeout;
+  /** Resolves when the clients have stopped, with an error message if they failed. */
+  readonly #stopped: Promise<string | undefined>;
   #tally: Tally = { answered: 0, open: 0, nothing: new Map() };
-  #said = '';
+  #sentUrls = '';
 
   constructor(options: CrowdOptions, urls: () => readonly string[]) {
     this.#child = fork(join(import.meta.dirname, 'crowd-process.ts'), [JSON.stringify(options)], {
       execArgv: ['--import', 'tsx'],
       serialization: 'advanced',
     });
-    this.#over = new Promise((resolve) => {
+    this.#stopped = new Promise((resolve) => {
       this.#child.on('message', (message: FromCrowd) => {
         if (message.kind === 'tally') this.#tally = message.tally;
         else resolve(message.failure);
       });
       this.#child.once('exit', (code) => resolve(`the clients ended by themselves, code ${code}`));
     });
-    this.#tell(urls());
-    this.#looking = setInterval(() => this.#tell(urls()), LOOK_MS);
+    this.#sendUrls(urls());
+    this.#pollTimer = setInterval(() => this.#sendUrls(urls()), POLL_MS);
   }
 
   get tally(): Readonly<Tally> {
     return this.#tally;
   }
 
-  /** Resolves when the history is complete. @throws what a client could not make sense of */
+  /** Stops the clients, and resolves when the history is written. Throws if a client failed. */
   async stop(): Promise<void> {
     this.#send({ kind: 'stop' });
-    const failure = await this.#over;
-    clearInterval(this.#looking);
+    const failure = await this.#stopped;
+    clearInterval(this.#pollTimer);
     if (this.#child.connected) this.#child.disconnect();
     if (failure !== undefined) throw new Error(failure);
   }
 
-  #tell(urls: readonly string[]): void {
-    const said = urls.join(' ');
-    if (said === this.#said) return;
-    this.#said = said;
+  #sendUrls(urls: readonly string[]): void {
+    const joined = urls.join(' ');
+    if (joined === this.#sentUrls) return;
+    this.#sentUrls = joined;
     this.#send({ kind: 'urls', urls });
   }
 

@@ -1,8 +1,4 @@
-/**
- * What a history says: whether an order explains it, object by object, and whether the log has the order of time. A
- * history that was kept can be judged again, without a cluster: where the checker has learned since, or to look at
- * another machine's.
- */
+/** Checks that a history is linearizable for each object, and that the log order agrees with real time. */
 import { entryOf } from '../../test/support/linearizability/clients.ts';
 import { type Operation, readHistory } from '../../test/support/linearizability/history.ts';
 import { findInversion } from '../../test/support/linearizability/log-order.ts';
@@ -13,9 +9,9 @@ import { CampaignDirectory } from '../../test/support/faulty-cluster/directory.t
 
 export interface Judgement {
   readonly operations: number;
-  /** In words. */
+  /** The result of the linearizability check, for display. */
   readonly verdict: string;
-  /** None: all is as promised. */
+  /** The violations found. Empty if all checks passed. */
   readonly breaches: readonly string[];
 }
 
@@ -30,7 +26,7 @@ export function judged(operations: readonly Operation[]): Judgement {
   return { operations: operations.length, verdict, breaches };
 }
 
-/** Each campaign of a directory by itself: their clients had objects of their own. @throws where there is none */
+/** Checks each saved history separately, because campaigns share no objects. Throws if there is no history. */
 export async function judgeAgain(directory: string): Promise<readonly Judgement[]> {
   const { histories } = await CampaignDirectory.open(directory);
   if (histories.length === 0) throw new Error(`there is no history in ${directory}`);

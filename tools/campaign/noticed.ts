@@ -1,7 +1,7 @@
-/** Faults whose beginnings and ends somebody is told of. */
+/** Wraps faults so that a listener is notified of their start and end. */
 import type { Begin } from '../../test/support/faults/nemesis.ts';
 
-/** Told of a beginning, just before it; what it returns is told of the end, also where nothing had begun. */
+/** Called before a fault starts. The returned function is called when the fault ends or fails to start. */
 export type Notice = (name: string, nodes: readonly string[]) => () => void;
 
 export function noticed(

@@ -1,4 +1,4 @@
-/** How far a campaign is: a bar on a terminal; elsewhere a line whenever it goes over to something else, and every minute. */
+/** Shows a progress bar on a terminal. Otherwise prints a line at each change of phase, and every minute. */
 import { Presets, SingleBar } from 'cli-progress';
 import type { Tally } from '../../test/support/linearizability/clients.ts';
 import { figure } from '../table.ts';
@@ -11,7 +11,7 @@ export interface Progress {
   stop(): void;
 }
 
-/** `milliseconds`: how long there is to be trouble. `everyMs`: a line, at least. */
+/** `milliseconds` is the length of the fault phase, and `everyMs` the longest time between two lines. */
 export function progressOn(
   stream: NodeJS.WritableStream & { readonly isTTY?: boolean },
   milliseconds: number,
@@ -95,7 +95,7 @@ class Lines implements Progress {
     ];
     const planned = Math.round(this.#milliseconds / 1000);
     this.#stream.write(
-      `${seconds} s, trouble for ${planned}: ${this.#phase}; ${counts.join(', ')}\n`,
+      `${seconds} s (faults for ${planned} s): ${this.#phase}; ${counts.join(', ')}\n`,
     );
   }
 }

@@ -64,7 +64,7 @@ Traceback (most recent call last):
             ^^^^^^^^^^^^^^^^^^^^^^^^^^^
 FileNotFoundError: [Errno 2] No such file or directory: '/data/models/hex8/best.pt'`;
 
-/** Returns a number from 0 to 1 that depends only on the text, so that every run tells the same story. */
+/** Returns a number from 0 to 1 that depends only on the text, so that runs are repeatable. */
 export function chanceOf(text: string): number {
   return createHash('sha256').update(text).digest().readUInt16BE() / 2 ** 16;
 }

@@ -22,7 +22,7 @@ const MINUTE_MS = 60_000;
 const STEP_MS = 30_000;
 const STEPS_PER_HEARTBEAT = 6;
 const BATCH = 1_000;
-/** Long enough to outlast a look at the page, because nobody extends these leases. */
+/** These leases are never extended, so they must last as long as the dashboard is viewed. */
 const LEASE_SECONDS = 6 * 3_600;
 
 export interface NightOptions {
@@ -83,7 +83,7 @@ export class Night {
     await this.#node.advance(Number.MAX_SAFE_INTEGER);
   }
 
-  /** What goes wrong, and after which share of the night. */
+  /** Returns the incidents, each with its time as a fraction of the run. */
   #incidents(): readonly (readonly [number, () => Promise<unknown>])[] {
     return [
       [0.6, () => this.#addFailing()],
@@ -115,7 +115,7 @@ export class Night {
     });
   }
 
-  /** Adds items at a rate that swells and ebbs, after a first supply for all machines. */
+  /** Adds an initial supply of items for all machines, and then more at an oscillating rate. */
   #addRoutineWork(step: number): Promise<void> {
     const minutes = (step * STEP_MS) / MINUTE_MS;
     return this.#add(
@@ -160,7 +160,7 @@ export class Night {
     );
   }
 
-  /** The machine falls silent, and the node declares it dead by itself. */
+  /** Stops a machine's heartbeats, so that the node declares it dead. */
   async #loseMachine(): Promise<void> {
     this.#held.delete(MACHINES.find(({ id }) => id === DEAD_MACHINE) as Machine);
   }

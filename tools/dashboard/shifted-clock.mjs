@@ -37,7 +37,7 @@ function shiftClocks(behind) {
   });
 }
 
-/** The node reports its own load. It is to show an idle machine, and not the computer that takes the pictures. */
+/** Fakes an idle machine, so that screenshots do not show the load of the computer that takes them. */
 function hideLoad() {
   const { readFileSync } = fs;
   const [cpu] = os.cpus();

@@ -1,43 +1,42 @@
 /**
- * The workers at work: they ask for tasks, hold them, extend their leases, and say how it went.
+ * Runs the simulated workers, which claim tasks, extend their leases and report results.
  *
  * ```
  *  ask (long poll) ─▶ claimed ─▶ start ─▶ running … extend … ─┬▶ complete
  *                                             │               └▶ fail
- *                                             └▶ vanish: says nothing more; the lease ends, the task is
- *                                                offered again, somebody else does it
+ *                                             └▶ vanish: sends nothing more; the lease ends, the task is
+ *                                                offered again, another worker runs it
  * ```
  *
- * More than a thousand workers share a bounded number of parked polls. Polls are dealt to the classes of
- * workers in turn, and within a class to the worker with most room: what it cannot take, hardly any of
- * its class can.
+ * The workers share a bounded number of long polls. Worker classes take turns, and within a class the worker with the most
+ * free resources polls, because a task that does not fit it is unlikely to fit the others.
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Answer, Door, Json } from './door.ts';
+import type { Door } from './door.ts';
 import type { Fleet, Worker, WorkerClass } from './fleet.ts';
-import { factsOf } from './ledger.ts';
+import { type Answer, factsOf, type Json } from './ledger.ts';
 import type { Share } from './share.ts';
 import type { Task } from './trace.ts';
 
-/** What a holder hears whose lease ended before it spoke: somebody else has the task, or had it. */
-const GONE = new Set(['stale-token', 'illegal-transition']);
+/** The refusal codes that a worker gets after its lease has expired. */
+const LEASE_LOST = new Set(['stale-token', 'illegal-transition']);
 const CLAIM_MAX = 8;
 const WAIT_SECONDS = 1;
 const EXTEND_BATCH_MAX = 1000;
-/** A worker that just heard "nothing" lets the others of its class ask first. */
-const EMPTY_REST_MS = 200;
+/** How long a worker pauses after an empty claim, so that others of its class can poll. */
+const EMPTY_PAUSE_MS = 200;
 
 export interface CrewOptions {
   readonly door: Door;
   readonly fleet: Fleet;
   readonly tasks: ReadonlyMap<string, Task>;
-  /** How many polls may be parked at the node at once. */
+  /** The maximum number of concurrent long polls. */
   readonly polls: number;
   readonly leaseSeconds: number;
-  /** How long a task runs here, ms. */
+  /** Returns the run time of a task in the demo, in ms. */
   readonly runs: (task: Task) => number;
-  /** Which tasks' first holders vanish. */
+  /** Selects the tasks that their first worker abandons. */
   readonly vanishing: Share;
   readonly signal: AbortSignal;
 }
@@ -48,15 +47,15 @@ interface Grant {
 }
 
 export class Crew {
-  /** Holders that stopped saying anything. */
+  /** The number of tasks that were abandoned on purpose. */
   vanished = 0;
-  /** Grants that were gone when the holder spoke: the lease had ended meanwhile. */
+  /** The number of commands that were refused because the lease had expired. */
   outlived = 0;
-  /** Tasks that did not fit after all and were given back. */
+  /** The number of claimed tasks that did not fit their worker and were released. */
   released = 0;
   readonly #options: CrewOptions;
   readonly #grants = new Map<string, Grant>();
-  readonly #gone = new Set<string>();
+  readonly #abandoned = new Set<string>();
   readonly #tasks = new Set<Promise<void>>();
   readonly #leaving = new AbortController();
   readonly #signal: AbortSignal;
@@ -78,14 +77,14 @@ export class Crew {
     this.#loops = Promise.all([...polls, this.#extendAll()]);
   }
 
-  /** Lets the polls under way end, and every task that runs. */
+  /** Stops polling, and waits for pending polls and running tasks. */
   async leave(): Promise<void> {
     this.#leaving.abort();
     await this.#loops;
     await Promise.all(this.#tasks);
   }
 
-  /** Rejects when a loop of the crew breaks; never resolves before `leave`. */
+  /** Rejects if a polling or lease-extension loop fails. Once started, resolves only after `leave`. */
   get loops(): Promise<unknown> {
     return this.#loops ?? Promise.resolve();
   }
@@ -93,12 +92,12 @@ export class Crew {
   async #poll(): Promise<void> {
     while (!this.#signal.aborted) {
       const worker = this.#nextWorker();
-      if (worker === undefined) await this.#rest(20);
-      else await this.#ask(worker);
+      if (worker === undefined) await this.#pause(20);
+      else await this.#claim(worker);
     }
   }
 
-  /** Classes in turn; in a class, the one with most room that neither asks nor rests. */
+  /** Returns the available worker with the most free resources in the next class that has one. */
   #nextWorker(): Worker | undefined {
     const { classes } = this.#options.fleet;
     for (let tried = 0; tried < classes.length; tried++) {
@@ -113,15 +112,15 @@ export class Crew {
     const now = performance.now();
     let best: Worker | undefined;
     for (const worker of workers) {
-      if (worker.isAsking || worker.restsUntil > now) continue;
+      if (worker.isClaiming || worker.pausedUntil > now) continue;
       if (best === undefined || worker.room > best.room) best = worker;
     }
     return best;
   }
 
-  async #ask(worker: Worker): Promise<void> {
+  async #claim(worker: Worker): Promise<void> {
     const { door, leaseSeconds } = this.#options;
-    worker.isAsking = true;
+    worker.isClaiming = true;
     const answer = await door.command({
       path: '/v1/work/claim',
       type: 'claim_work',
@@ -132,15 +131,15 @@ export class Crew {
         wait_seconds: WAIT_SECONDS,
       },
     });
-    worker.isAsking = false;
+    worker.isClaiming = false;
     const claimed = factsOf(answer.body).filter(({ type }) => type === 'work_claimed');
-    if (claimed.length === 0) worker.restsUntil = performance.now() + EMPTY_REST_MS;
+    if (claimed.length === 0) worker.pausedUntil = performance.now() + EMPTY_PAUSE_MS;
     for (const fact of claimed) this.#begin(worker, grantOf(fact));
   }
 
   #begin(worker: Worker, grant: Grant): void {
     const doing = this.#work(worker, grant).finally(() => this.#tasks.delete(doing));
-    // A fault shows when the crew leaves; until then it must not end the process.
+    // Prevent an unhandled rejection from ending the process.
     doing.catch(() => undefined);
     this.#tasks.add(doing);
   }
@@ -151,7 +150,7 @@ export class Crew {
     if (task === undefined) throw new Error(`claimed ${grant.work_id}, which nobody added`);
     if (!worker.take(task)) {
       this.released += 1;
-      await this.#say(door, grant, 'release');
+      await this.#send(door, grant, 'release');
       return;
     }
     this.#grants.set(grant.work_id, grant);
@@ -162,44 +161,44 @@ export class Crew {
 
   async #hold(task: Task, grant: Grant): Promise<void> {
     const { door, runs, vanishing, leaseSeconds } = this.#options;
-    if (vanishing(task.name) && !this.#gone.has(task.name)) {
-      this.#gone.add(task.name);
+    if (vanishing(task.name) && !this.#abandoned.has(task.name)) {
+      this.#abandoned.add(task.name);
       this.vanished += 1;
       this.#drop(grant);
-      // The machine is gone for as long as its lease lasts, and comes back empty.
-      await this.#rest(leaseSeconds * 1000);
+      // The task's resources stay allocated until its lease has expired.
+      await this.#pause(leaseSeconds * 1000);
       return;
     }
-    if (!(await this.#say(door, grant, 'start'))) return;
+    if (!(await this.#send(door, grant, 'start'))) return;
     await this.#runFor(runs(task));
     if (task.phase === 'Failed') await this.#fail(task, grant);
-    else await this.#say(door, grant, 'complete', { result: { ran_seconds: task.ran } });
+    else await this.#send(door, grant, 'complete', { result: { ran_seconds: task.ran } });
   }
 
   /**
-   * Runs to its end even while the crew leaves. The timer does not listen to the signal: thousands of tasks run at once, and
-   * adding a listener takes time in proportion to their number. The timer does not keep a stopped demo alive.
+   * Waits for the run time of a task, even after `leave`. The timer is unreferenced and ignores the signal, because adding
+   * a listener takes linear time and thousands of tasks run at once.
    */
   async #runFor(ms: number): Promise<void> {
     await pause(ms, undefined, { ref: false });
     this.#options.signal.throwIfAborted();
   }
 
-  /** Most failures are for good; tasks of best effort are tried again at once until they are dead. */
+  /** Fails a task. Only best-effort tasks are retried. */
   #fail(task: Task, grant: Grant): Promise<boolean> {
     const retryable = task.qos === 'BE';
     const about = { error: `ended as ${task.phase} in the trace`, retryable, delay_seconds: 0 };
-    return this.#say(this.#options.door, grant, 'fail', about);
+    return this.#send(this.#options.door, grant, 'fail', about);
   }
 
-  /** @returns false when the grant was no longer ours */
-  async #say(door: Door, { work_id, token }: Grant, verb: Verb, about?: Json): Promise<boolean> {
+  /** Sends a command about a claimed task. Returns false if the lease was lost. */
+  async #send(door: Door, { work_id, token }: Grant, verb: Verb, about?: Json): Promise<boolean> {
     const answer: Answer = await door.command({
       type: `${verb}_work`,
       body: { work_id, token, ...about },
     });
     if (!answer.isRefused) return true;
-    if (!GONE.has(String(answer.body['code'])))
+    if (!LEASE_LOST.has(String(answer.body['code'])))
       throw new Error(`${verb} ${work_id}: ${JSON.stringify(answer.body)}`);
     this.outlived += 1;
     return false;
@@ -225,7 +224,7 @@ export class Crew {
     if (this.#grants.get(work_id)?.token === token) this.#grants.delete(work_id);
   }
 
-  async #rest(ms: number): Promise<void> {
+  async #pause(ms: number): Promise<void> {
     await pause(ms, undefined, { signal: this.#signal }).catch(() => undefined);
   }
 }

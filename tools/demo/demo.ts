@@ -16,7 +16,7 @@ import { DATACENTERS } from './jobs/cast.ts';
 import { Scenario } from './jobs/scenario.ts';
 import type { Screen } from './screen.ts';
 import { Stage } from './stage.ts';
-import { TraceFault } from './table.ts';
+import { TraceFault } from './csv.ts';
 import { runTrace, type TraceOptions } from './trace-run.ts';
 
 const NODES = 3;

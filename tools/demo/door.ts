@@ -1,11 +1,6 @@
 /**
- * Sends the demo's commands through the client. There is one client for each node to begin with, so that commands about one
- * item reach different nodes. A client repeats an unanswered command at the next node with the same key. So the rest of the
- * demo does not notice a killed node.
- *
- * ```
- *  command ─▶ client of the next node in turn ─▶ answered, or refused for good ─▶ ledger ─▶ caller
- * ```
+ * Sends the demo's commands, and records the responses in the ledger. Successive commands start at different nodes. The
+ * client retries at the next node with the same idempotency key, so callers do not notice a killed node.
  */
 import { randomUUID } from 'node:crypto';
 import {
@@ -14,31 +9,25 @@ import {
   type ConnectOptions,
   QuorateError,
 } from '../../src/client/client.ts';
-import type { Ledger } from './ledger.ts';
+import type { Answer, Json, Ledger } from './ledger.ts';
 import type { Party, Tokens } from '../../test/support/processes/tokens.ts';
 
-export type Json = Readonly<Record<string, unknown>>;
+export type { Json };
 
-/** The body of an answer: of a write that was applied, or of a problem. */
-export interface Answer {
-  readonly isRefused: boolean;
-  readonly body: Json;
-}
-
-export interface Ask {
+export interface CommandRequest {
   /** The name of the command. */
   readonly type: string;
   readonly body: Json;
   /** The route of a request that does more than propose the command, such as a claim that waits. */
   readonly path?: string;
-  /** Whose token is shown; that of the workers unless it is said. */
+  /** The party whose access token is sent. Default: the workers. */
   readonly by?: Party;
 }
 
 /** A busy machine may take long to elect a leader. */
-const ANSWER_MS_MAX = 120_000;
+const TIMEOUT_MS = 120_000;
 
-/** Somebody who waits for a command that began at or after this moment to be applied. */
+/** A pending call of `appliedAfter`. */
 interface Watch {
   readonly since: number;
   readonly applied: (at: number) => void;
@@ -64,29 +53,29 @@ export class Door {
     this.#options = options;
   }
 
-  /** The number of commands that wait for their answer. */
+  /** The number of commands that wait for a response. */
   get inFlight(): number {
     return this.#commands - this.#answered;
   }
 
-  /** Sends a command until it is answered, and enters the answer in the ledger. */
-  async command(ask: Ask): Promise<Answer> {
-    const { type, by = 'workers' } = ask;
+  /** Sends a command with retries, and records the response in the ledger. */
+  async command(request: CommandRequest): Promise<Answer> {
+    const { type, by = 'workers' } = request;
     const { urls, ledger, signal } = this.#options;
     const client = this.#clientOf(by, this.#commands % urls.length);
     this.#commands += 1;
     const key = randomUUID();
     const began = performance.now();
-    const answer = await send(client, ask, { key, signal }).then(
+    const answer = await send(client, request, { key, signal }).then(
       (applied) => ({ isRefused: false, body: applied }),
       refusalIn,
     );
     this.#answered += 1;
     ledger.acknowledged({ key, type }, answer);
-    return this.#noted(began, answer);
+    return this.#notifyWatch(began, answer);
   }
 
-  /** @returns when the first command was answered as applied that was sent at or after `since` */
+  /** Resolves with the time of the first successful response to a command sent at or after `since`. */
   appliedAfter(since: number): Promise<number> {
     return new Promise((applied) => {
       this.#watch = { since, applied };
@@ -100,14 +89,14 @@ export class Door {
     const { urls, tokens, environment } = this.#options;
     const client = connect([...urls.slice(first), ...urls.slice(0, first)], {
       token: tokens[by],
-      timeoutMs: ANSWER_MS_MAX,
+      timeoutMs: TIMEOUT_MS,
       environment,
     });
     this.#clients.set(name, client);
     return client;
   }
 
-  #noted(began: number, answer: Answer): Answer {
+  #notifyWatch(began: number, answer: Answer): Answer {
     const isApplied = !answer.isRefused && typeof answer.body['index'] === 'number';
     if (this.#watch === undefined || !isApplied || began < this.#watch.since) return answer;
     this.#watch.applied(performance.now());
@@ -122,7 +111,7 @@ export class Door {
  */
 async function send(
   client: Client,
-  { type, body, path }: Ask,
+  { type, body, path }: CommandRequest,
   { key, signal }: { readonly key: string; readonly signal: AbortSignal },
 ): Promise<Json> {
   if (path === undefined) return { ...(await client.propose(type, body, { key, signal })) };
@@ -130,7 +119,7 @@ async function send(
   return client.request<Json>({ method: 'POST', path, body, headers }, { signal });
 }
 
-/** @throws what is no decision of the service */
+/** Converts a refusal by the service into a response. Rethrows any other error. */
 function refusalIn(error: unknown): Answer {
   if (!(error instanceof QuorateError) || error.problem['code'] === undefined) throw error;
   return { isRefused: true, body: error.problem };

@@ -1,12 +1,13 @@
-/** Adds the tasks as they arrive, in batches: one command for all that arrived since the last. */
+/** Adds the tasks at their arrival times. Tasks that are due together share one command. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Door, Json } from './door.ts';
+import type { Door } from './door.ts';
+import type { Json } from './ledger.ts';
 import { capabilityOf, shareOf, wholeGpusOf } from './fleet.ts';
 import type { Paced } from './pace.ts';
 import type { Qos, Task } from './trace.ts';
 
 const BATCH_MAX = 500;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
 export const PRIORITIES: Readonly<Record<Qos, number>> = {
   LS: 90,
@@ -14,7 +15,7 @@ export const PRIORITIES: Readonly<Record<Qos, number>> = {
   Burstable: 50,
   BE: 10,
 };
-/** A task of best effort that fails is tried twice more; the others outlive many vanished holders. */
+/** Best-effort tasks are retried twice. The others get enough attempts to survive several expired leases. */
 const ATTEMPTS: Readonly<Record<Qos, number>> = { LS: 10, Guaranteed: 10, Burstable: 10, BE: 3 };
 
 export function workItemOf(task: Task): Json {
@@ -49,7 +50,7 @@ export async function feed(
     const due = arriving.slice(next, next + BATCH_MAX).filter(({ at }) => at <= elapsed);
     next += due.length;
     if (due.length > 0) await add(door, due);
-    else await pause(LOOK_MS, undefined, { signal });
+    else await pause(POLL_MS, undefined, { signal });
   }
 }
 

@@ -1,13 +1,13 @@
 /**
- * The machines of the trace as workers: what each has free, what a claim may ask for, where a task goes.
+ * Tracks the free resources of each machine of the trace, and assigns tasks to GPUs.
  *
- * A GPU gives thousandths. A task takes whole GPUs, or a share of one: shares go to the GPU that is
- * broken into most and still has room, so that whole ones stay whole.
+ * GPU capacity is counted in thousandths. A task takes whole GPUs or a share of one. A share goes to the fullest GPU that
+ * has room, which keeps the other GPUs free.
  */
 import type { FleetNode, Task } from './trace.ts';
 
 const WHOLE = 1000;
-/** Every so many nodes is offered for best effort only, as preemptible machines are. */
+/** Every 12th node models a preemptible machine, and serves only the two lowest classes of service. */
 const SPARE_EVERY = 12;
 
 export interface ClaimFilter {
@@ -18,7 +18,7 @@ export interface ClaimFilter {
   readonly max: number;
 }
 
-/** What a task holds on its node: which GPU gave how much. */
+/** A running task and its share of each GPU. */
 interface Held {
   readonly task: Task;
   readonly gpus: readonly (readonly [gpu: number, milli: number])[];
@@ -28,7 +28,7 @@ export function capabilityOf(qos: string): string {
   return `qos:${qos}`;
 }
 
-/** Whole GPUs, or a share of one. */
+/** Returns the number of whole GPUs that a task needs, or 0 if it needs only a share. */
 export function wholeGpusOf(task: Task): number {
   return task.gpuMilli < WHOLE && task.gpus <= 1 ? 0 : task.gpus;
 }
@@ -41,10 +41,10 @@ export class Worker {
   readonly node: FleetNode;
   readonly capabilities: readonly string[];
   readonly queues: readonly string[];
-  /** A claim is on its way: what is free is promised to it. */
-  isAsking = false;
-  /** It was told that there is nothing for it: others ask first until then. */
-  restsUntil = 0;
+  /** True while a claim is in flight. A second claim would offer the same free resources. */
+  isClaiming = false;
+  /** After an empty claim, the worker does not poll until this time. */
+  pausedUntil = 0;
   readonly #held = new Map<string, Held>();
   readonly #gpus: number[];
   #cpuMilli: number;
@@ -65,7 +65,7 @@ export class Worker {
     return this.#held.size;
   }
 
-  /** How much is free, roughly: to ask first with those that have most. */
+  /** A rough score of the free GPU and CPU. The worker with the highest score polls first. */
   get room(): number {
     return this.#room;
   }
@@ -80,7 +80,7 @@ export class Worker {
     };
   }
 
-  /** Takes a task that a claim brought. @returns false when it does not fit after all */
+  /** Allocates resources to a claimed task. Returns false if the task does not fit. */
   take(task: Task): boolean {
     const gpus = this.#place(task);
     if (gpus === undefined || task.cpuMilli > this.#cpuMilli || task.memoryMib > this.#memoryMib)
@@ -134,7 +134,7 @@ export class Worker {
   }
 }
 
-/** A machine that could run the task if it were empty. */
+/** Returns whether the worker could run the task if it were idle. */
 export function couldRun(worker: Worker, task: Task): boolean {
   const { node } = worker;
   // The service ignores the case of models.
@@ -149,7 +149,7 @@ export function couldRun(worker: Worker, task: Task): boolean {
   );
 }
 
-/** Workers that are alike to the queue: same model, same capabilities. */
+/** Workers with the same GPU model and capabilities. */
 export interface WorkerClass {
   readonly name: string;
   readonly workers: readonly Worker[];

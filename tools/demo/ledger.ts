@@ -1,16 +1,22 @@
 /**
- * What was promised to us: every command that the node acknowledged, with the index it was given and
- * what it led to. At the end each line is looked up in the log on disk; one that is not there, or says
- * something else, is lost.
+ * Records every acknowledged command with its index and outcome. At the end each record is looked up in the log on disk,
+ * and counts as lost if its entry is missing or differs.
  */
 import { createHash } from 'node:crypto';
-import type { Answer, Json } from './door.ts';
 
-interface Promised {
+export type Json = Readonly<Record<string, unknown>>;
+
+/** The response to a command. If the command was refused, `body` is the problem document. */
+export interface Answer {
+  readonly isRefused: boolean;
+  readonly body: Json;
+}
+
+interface Acknowledgement {
   readonly type: string;
   readonly index: number;
-  /** A print of the outcome: the facts where it was applied, the code where it was refused. */
-  readonly print: string;
+  /** A hash of the outcome: the facts of an applied command, or the code of a refusal. */
+  readonly hash: string;
 }
 
 /** One entry as the log on disk shows it. */
@@ -26,14 +32,14 @@ export interface LoggedEntry {
 export interface LedgerAudit {
   readonly acknowledged: number;
   readonly lost: number;
-  /** What is missing or different, one line each, the first LOST_SHOWN. */
+  /** Describes the first `LOST_SHOWN` entries that are missing or differ. */
   readonly lines: readonly string[];
 }
 
 const LOST_SHOWN = 10;
 
-/** The same print for the same value, whatever the order of its keys. */
-function printOf(value: unknown): string {
+/** Hashes a value independently of the order of its keys. */
+function hashOf(value: unknown): string {
   const text = JSON.stringify(value, (_, member: unknown) => sorted(member)) ?? 'nothing';
   return createHash('sha256').update(text).digest('base64url').slice(0, 16);
 }
@@ -44,7 +50,7 @@ function sorted(value: unknown): unknown {
 }
 
 export class Ledger {
-  readonly #promised = new Map<string, Promised>();
+  readonly #acknowledgements = new Map<string, Acknowledgement>();
   #refused = 0;
 
   /** Commands that were refused: by a rule (in the log), or before they were proposed (not in it). */
@@ -53,48 +59,48 @@ export class Ledger {
   }
 
   get size(): number {
-    return this.#promised.size;
+    return this.#acknowledgements.size;
   }
 
   acknowledged(command: { readonly key: string; readonly type: string }, answer: Answer): void {
     const { isRefused, body } = answer;
     if (isRefused) this.#refused += 1;
     const index = body['index'];
-    // Nothing was proposed: an empty claim, or a request refused at the door.
+    // No entry was written: the claim was empty, or the request was refused before it was proposed.
     if (typeof index !== 'number') return;
-    const print = printOf(isRefused ? body['code'] : body['facts']);
-    this.#promised.set(command.key, { type: command.type, index, print });
+    const hash = hashOf(isRefused ? body['code'] : body['facts']);
+    this.#acknowledgements.set(command.key, { type: command.type, index, hash });
   }
 
-  /** Compares every promise with the log. */
+  /** Compares every acknowledged command with the log. */
   async audit(log: AsyncIterable<LoggedEntry>): Promise<LedgerAudit> {
-    const open = new Map(this.#promised);
+    const open = new Map(this.#acknowledgements);
     const lines: string[] = [];
     for await (const entry of log) {
-      const promised = open.get(entry.key ?? '');
-      // A retry of an applied command is an entry of its own under the same key: not the one promised.
-      if (promised?.index !== entry.index) continue;
+      const expected = open.get(entry.key ?? '');
+      // A retry can add another entry with the same key. Only the acknowledged index counts.
+      if (expected?.index !== entry.index) continue;
       open.delete(entry.key ?? '');
-      const difference = differenceOf(promised, entry);
+      const difference = differenceOf(expected, entry);
       if (difference !== undefined) lines.push(difference);
     }
     for (const { type, index } of open.values())
       lines.push(`${type}, acknowledged at ${index}, is not in the log`);
-    const [acknowledged, lost] = [this.#promised.size, lines.length];
+    const [acknowledged, lost] = [this.#acknowledgements.size, lines.length];
     return { acknowledged, lost, lines: lines.slice(0, LOST_SHOWN) };
   }
 }
 
-function differenceOf(promised: Promised, entry: LoggedEntry): string | undefined {
+function differenceOf(expected: Acknowledgement, entry: LoggedEntry): string | undefined {
   const { index, type } = entry;
-  if (promised.type !== type)
-    return `entry ${index} was acknowledged as ${promised.type} and is ${type}`;
-  const led = entry.outcome === 'applied' ? entry.facts : entry.refusal?.code;
-  if (promised.print === printOf(led)) return undefined;
+  if (expected.type !== type)
+    return `entry ${index} was acknowledged as ${expected.type} and is ${type}`;
+  const outcome = entry.outcome === 'applied' ? entry.facts : entry.refusal?.code;
+  if (expected.hash === hashOf(outcome)) return undefined;
   return `entry ${index}, ${type}, was acknowledged with another outcome than the log has`;
 }
 
-/** The members of an answer that hold the facts of an applied command. */
+/** Returns the facts in the response to an applied command. */
 export function factsOf(body: Json): readonly Json[] {
   return (body['facts'] ?? []) as readonly Json[];
 }

@@ -1,5 +1,5 @@
 /**
- * Writes the bundled sample trace: 40 nodes and 300 tasks with the columns of the real one, drawn from a
+ * Writes the bundled sample trace: 40 nodes and 300 tasks with the columns of the real one, generated from a
  * seed, so that anyone can make the same files again:
  *
  *     npx tsx tools/demo/make-sample.ts [seed]
@@ -71,7 +71,7 @@ const SPECS: readonly (readonly [string, number])[] = [
   ['H800', 2],
 ];
 
-/** Which models have so many GPUs in one node: a task for eight GPUs names no model that has two. */
+/** Generates the GPU models that a task accepts. A task for more than two GPUs names only models of large nodes. */
 function specFor(random: Random, gpus: number): string {
   if (gpus === 0) return '';
   return gpus <= 2

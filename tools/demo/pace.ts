@@ -1,21 +1,19 @@
 /**
- * The trace's time made short: when each task is added, and how long it runs.
- *
- * Arrivals keep their rhythm, but for idle stretches, which are cut; running times keep their order, from
- * seconds to months, on a logarithmic scale.
+ * Compresses the time of a trace. Arrivals are scaled linearly after long gaps are shortened. Run times range from seconds
+ * to months, so they are scaled logarithmically.
  */
 import type { Task } from './trace.ts';
 
-/** A pause between two arrivals counts at most as so many mean pauses. */
+/** A gap between arrivals is capped at this multiple of the mean gap. */
 const PAUSE_MAX = 4;
-/** The part of the whole in which tasks arrive; the rest is for what still runs then. */
+/** The fraction of the demo during which tasks arrive. */
 const ARRIVAL_PART = 0.8;
-/** The longest task runs for this part of the whole. */
+/** The run time of the longest task, as a fraction of the demo. */
 const LONGEST_PART = 0.12;
 
 export interface Paced {
   readonly task: Task;
-  /** ms after the start */
+  /** The arrival time, in ms after the start. */
   readonly at: number;
 }
 
@@ -32,7 +30,7 @@ export function arrivals(tasks: readonly Task[], durationMs: number): readonly P
   return cut.map(({ task, elapsed: at }) => ({ task, at: at * scale }));
 }
 
-/** @returns ms for each task */
+/** Returns a function that gives the scaled run time of a task in ms. */
 export function runningTimes(tasks: readonly Task[], durationMs: number): (task: Task) => number {
   const longest = Math.log1p(tasks.reduce((most, task) => Math.max(most, task.ran), 1));
   return (task) => durationMs * LONGEST_PART * (Math.log1p(task.ran) / longest);

@@ -1,4 +1,4 @@
-/** What is seen while the demo runs: a bar with colours on a terminal, a plain line now and then elsewhere. */
+/** Shows the demo's progress: a bar on a terminal, and otherwise a line every two seconds. */
 import { styleText } from 'node:util';
 import { Presets, SingleBar } from 'cli-progress';
 
@@ -8,10 +8,9 @@ const PLAIN_EVERY_MS = 2000;
 
 export class Screen {
   readonly #isTerminal = process.stdout.isTTY;
-  /** What is counted. */
   readonly #unit: string;
   #bar: SingleBar | undefined;
-  #said = 0;
+  #printedAt = 0;
 
   constructor(unit = 'tasks') {
     this.#unit = unit;
@@ -42,8 +41,8 @@ export class Screen {
     this.#value = value;
     this.#about = about;
     if (this.#bar !== undefined) this.#bar.update(value, about);
-    else if (performance.now() - this.#said >= PLAIN_EVERY_MS) {
-      this.#said = performance.now();
+    else if (performance.now() - this.#printedAt >= PLAIN_EVERY_MS) {
+      this.#printedAt = performance.now();
       console.log(`${value} ${this.#unit} ended, ${about.entries} entries, ${about.phase}`);
     }
   }

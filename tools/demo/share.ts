@@ -1,8 +1,8 @@
-/** A fixed share of named things: the same names in every run, spread evenly. */
+/** Selects a fraction of names by their hash, so that every run selects the same names. */
 
 export type Share = (name: string) => boolean;
 
-/** FNV-1a, 32 bits (Fowler, Noll, Vo), stirred once more: names that differ in a digit lie far apart. */
+/** 32-bit FNV-1a (Fowler, Noll, Vo), with a final mixing step to spread similar names. */
 function hash(text: string): number {
   let value = 0x811c9dc5;
   for (const byte of Buffer.from(text)) value = Math.imul(value ^ byte, 0x01000193) >>> 0;

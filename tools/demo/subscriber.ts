@@ -1,15 +1,13 @@
 /**
- * One subscriber of the log, from the first entry to the last, across the death of its node.
- *
- * The client goes on by itself. Here its promise is checked: a hole in the indices is a gap, an index at or below the last
- * one a repeat, and either fails the demo.
+ * Subscribes to the entire log, and checks that the client resumes correctly after it loses its node. A skipped or
+ * repeated index fails the demo.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import { connect, type LogEntry } from '../../src/client/client.ts';
 import type { StreamEntry, Tally } from './tally.ts';
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 const CATCH_UP_MS_MAX = 120_000;
 const ENTRIES = '{"kind":"entries"';
 
@@ -23,7 +21,7 @@ export class Subscriber {
   gaps = 0;
   repeats = 0;
   connections = 0;
-  /** The addresses it has heard entries from. */
+  /** The addresses of the nodes that have sent entries. */
   readonly heardFrom = new Set<string>();
   readonly #options: SubscriberOptions;
   readonly #closing = new AbortController();
@@ -35,17 +33,17 @@ export class Subscriber {
     this.#options = options;
   }
 
-  /** @param first the place of the node it begins with */
+  /** @param first the position in `urls` of the node to connect to first */
   start(first: number): void {
     const { urls, token } = this.#options;
     const environment = { dial: this.#dial.bind(this) };
     const client = connect([...urls.slice(first), ...urls.slice(0, first)], { token, environment });
     this.#running = this.#follow(client.subscribe({ after: 0, signal: this.#closing.signal }));
-    // A fault shows when it is closed; until then it must not end the process.
+    // Prevent an unhandled rejection. `close` rethrows the error.
     this.#running.catch(() => undefined);
   }
 
-  /** Leaves its node without a word, as on a connection that breaks; it goes on at the next. */
+  /** Breaks the connection, so that the client reconnects to the next node. */
   loseNode(): void {
     this.#socket?.terminate();
   }
@@ -56,7 +54,7 @@ export class Subscriber {
     while (this.#last < index) {
       if (performance.now() > until)
         throw new Error(`the subscriber is at ${this.#last} and never came to ${index}`);
-      await pause(LOOK_MS);
+      await pause(POLL_MS);
     }
   }
 

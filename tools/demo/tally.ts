@@ -1,8 +1,5 @@
-/**
- * What became of the work, counted by one who listens: every entry of the stream is folded into a few
- * sums and the status of each item. Nothing is asked of the node.
- */
-import type { Json } from './door.ts';
+/** Counts work events and the final status of each item, using only the entries of the stream. */
+import type { Json } from './ledger.ts';
 
 /** An entry as the stream sends it. */
 export interface StreamEntry {
@@ -17,7 +14,7 @@ export type End = (typeof ENDS)[number];
 
 type Count = (tally: Tally, fact: Json) => void;
 
-/** What each fact about work adds. Facts about anything else add nothing. */
+/** The counter updates, by type of fact. */
 const COUNTS: Readonly<Record<string, Count>> = {
   work_added: (tally) => void (tally.added += 1),
   work_claimed: (tally) => void (tally.claims += 1),
@@ -33,9 +30,9 @@ const COUNTS: Readonly<Record<string, Count>> = {
 
 export class Tally {
   entries = 0;
-  /** Leaders that began: each with an entry of its own. */
+  /** The number of leader terms, counted by their `no_op` entries. */
   leaders = 0;
-  /** Ends of items that had come to an end before. */
+  /** How often an item ended that had already ended. */
   doubled = 0;
   added = 0;
   claims = 0;
@@ -49,7 +46,7 @@ export class Tally {
     for (const fact of facts) COUNTS[String(fact['type'])]?.(this, fact);
   }
 
-  /** Notes the end of an item, if the status is one. */
+  /** Records the status of an item if that status is final. */
   end(fact: Json, status: unknown): void {
     const end = ENDS.find((candidate) => candidate === status);
     if (end === undefined) return;

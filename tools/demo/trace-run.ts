@@ -21,7 +21,7 @@ import { arrivals, runningTimes } from './pace.ts';
 import { shareOfNames } from './share.ts';
 import { type Kill, POLLS, type Stage } from './stage.ts';
 import { claimsOf, type RunFigures, summary } from './summary.ts';
-import { TraceFault } from './table.ts';
+import { TraceFault } from './csv.ts';
 import { QOS, readNodes, readTasks, type Task } from './trace.ts';
 
 const SAMPLE = join(import.meta.dirname, 'sample');

@@ -9,7 +9,7 @@
  * `gpu_milli` is what one GPU gives to the task (1000: all of it), `gpu_spec` the models it accepts,
  * separated by `|` (empty: any). Times are seconds from the start of the trace.
  */
-import { distinct, type Row, rowsOf, TraceFault } from './table.ts';
+import { distinct, type Row, rowsOf, TraceFault } from './csv.ts';
 
 export const QOS = ['LS', 'Guaranteed', 'Burstable', 'BE'] as const;
 export type Qos = (typeof QOS)[number];
@@ -54,7 +54,7 @@ const TASK_COLUMNS = [
   'scheduled_time',
 ];
 
-/** As many as the service takes for one item. */
+/** The service's limit for one item. */
 const GPUS_MAX = 1024;
 
 function nodeOf(row: Row): FleetNode {
@@ -67,7 +67,7 @@ function nodeOf(row: Row): FleetNode {
   };
 }
 
-/** In a row of sums the model is empty, and after `96,000` without quotes the number of GPUs stands in its place. */
+/** Rejects an empty model on a GPU node (a totals row) and a numeric one (cells shifted by an unquoted `96,000`). */
 function modelOf(row: Row): string {
   const model = row.text('model');
   if (/[^\x20-\x7e]/.test(model))

@@ -1,8 +1,7 @@
 /**
- * Bugs that other implementations of Raft, and stores built on it, shipped or were warned of: what a drill makes
- * anew. The numbers are ours and stay with their bug, so there are gaps. Each is made by a mutation that
- * names it; or it is looked for by tests, where no small patch of ours would make it; or it cannot be here, and
- * why is said. `test/tools/drill/drill.test.ts` holds the list to that.
+ * Known bugs of other Raft implementations and of stores built on them. The numbers are stable, so there are gaps. Each
+ * bug has a mutation that recreates it, tests that cover it, or a reason why it cannot occur in Quorate.
+ * `test/tools/drill/drill.test.ts` enforces that.
  *
  * Where a source is only a number, it is an issue, a pull request or a commit of that project:
  * etcd-io/etcd, etcd-io/raft, hashicorp/raft, databendlabs/openraft, bakwc/PySyncObj, tikv/tikv, tikv/raft-rs,
@@ -10,13 +9,13 @@
  */
 export interface Bug {
   readonly number: string;
-  /** What went wrong, as one would see it. */
+  /** The symptom of the bug. */
   readonly what: string;
-  /** Where it is on record. */
+  /** Where the bug was reported. */
   readonly source: string;
-  /** Tests or scenarios that look for it without a mutation. */
+  /** The tests or scenarios that cover the bug, if no mutation recreates it. */
   readonly tests?: readonly string[];
-  /** Why it cannot be here. */
+  /** Why the bug cannot occur in Quorate. */
   readonly absent?: string;
 }
 

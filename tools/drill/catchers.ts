@@ -1,31 +1,31 @@
 /**
- * What noticed each mutation when all were drilled: what a build tries again instead of searching. The record
- * lies beside this file and is written by `npm run drill -- --record`.
+ * Reads and writes `catchers.json`, which records the check that detected each mutation. `--record` updates the file, and
+ * `--tier build` tries the recorded check first.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MUTATIONS } from './mutations.ts';
 
-/** A seed is one of cores or of whole nodes, as the mutation is. */
+/** A check that detects a mutation. A seed simulates cores for a mutation of the Raft core, and otherwise whole nodes. */
 export type Catcher =
   | { readonly scenario: string }
   | { readonly seed: number }
-  /** Of a file that fails as a whole, no name of a test. */
+  /** `name` is absent if the file fails without a failing test. */
   | { readonly test: string; readonly name?: string };
 
-/** By the names of mutations. */
+/** Catchers by mutation name. */
 export type Catchers = ReadonlyMap<string, Catcher>;
 
 const RECORD = join(import.meta.dirname, 'catchers.json');
 
-export function recorded(): Catchers {
+export function readCatchers(): Catchers {
   const record = JSON.parse(readFileSync(RECORD, 'utf8')) as Readonly<Record<string, Catcher>>;
   return new Map(Object.entries(record));
 }
 
-/** Puts what was found beside what is known of others, and forgets mutations that are no more. */
+/** Merges new catchers into the file, and drops those of mutations that no longer exist. */
 export function record(found: Catchers): void {
-  const known = recorded();
+  const known = readCatchers();
   const lines = MUTATIONS.flatMap(({ name }) => {
     const catcher = found.get(name) ?? known.get(name);
     return catcher === undefined ? [] : [[name, catcher] as const];

@@ -1,4 +1,4 @@
-/** Copies of the tree in folders of their own: as it is, or with one defence less. */
+/** Temporary copies of the source tree, with or without a mutation. */
 import {
   cpSync,
   mkdirSync,
@@ -13,7 +13,7 @@ import { dirname, join } from 'node:path';
 import type { Mutation } from './mutation.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-/** What an attempt needs. */
+/** The paths needed to run tests and simulations. */
 const COPIED = [
   'src',
   'test',
@@ -24,7 +24,7 @@ const COPIED = [
   'vitest.config.ts',
 ];
 
-/** A copy of the tree; without a root of its own, of the one this file lies in. */
+/** Copies the tree at `root` into a temporary directory, and returns that directory. */
 export function copyOf(root = ROOT): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-drill-'));
   for (const path of COPIED) {
@@ -35,13 +35,13 @@ export function copyOf(root = ROOT): string {
   return folder;
 }
 
-/** What ran in it may still be ending, and writes. */
+/** Retries, because exiting processes may still write into the directory. */
 export function drop(folder: string): void {
   rmSync(folder, { recursive: true, maxRetries: 5 });
 }
 
-/** A copy with one defence less. */
-export function mutated(root: string, { name, patches }: Mutation): string {
+/** Copies the tree, applies the mutation, and returns the directory of the copy. */
+export function createMutant(root: string, { name, patches }: Mutation): string {
   const folder = copyOf(root);
   for (const { file, find, replace } of patches) {
     const path = join(folder, 'src', file);

@@ -1,36 +1,34 @@
 /**
- * Takes defences away one by one and looks whether anything notices: a scenario, a simulated seed, or a test. A
- * defence that can go without being missed is not tested.
+ * Mutation testing: removes one safeguard at a time, and checks that a scenario, a simulation or a test fails.
  *
  *     npm run drill
  *     npm run drill -- --only vote --seeds 2000
  *     npm run drill -- --bug B20
- *     npm run drill -- --record               and write down what noticed each
- *     npm run drill -- --tier build           try only what is written down; search where that misses
+ *     npm run drill -- --record               records the check that detected each mutation
+ *     npm run drill -- --tier build           tries the recorded check first
  *
- * Each mutation is made in a copy of the tree in a folder of its own; the tree is never touched, but for the
- * record. Which bugs of others they make anew is in `bugs.ts`.
+ * Mutations are applied to temporary copies of the tree. `bugs.ts` lists the known bugs that they recreate.
  */
 import { performance } from 'node:perf_hooks';
 import { markdownTable, plainTable, seconds } from '../table.ts';
-import { type Catcher, type Catchers, record, recorded } from './catchers.ts';
+import { type Catcher, type Catchers, record, readCatchers } from './catchers.ts';
 import { copyOf, drop } from './copies.ts';
 import { judged, unnoticed } from './judging.ts';
 import type { Mutation } from './mutation.ts';
 import { MUTATIONS } from './mutations.ts';
-import { chosenBy, type Options, read } from './options.ts';
+import { selectMutations, type Options, parseOptions } from './options.ts';
 import { SoundTree } from './sound-tree.ts';
 import {
   bugsTable,
   closingLines,
   type Judged,
   judgedTable,
-  otherwiseTable,
+  unmutatedBugsTable,
   rowOf,
 } from './table.ts';
 
-/** Does the work for all, so many at once. The first that fails lets the others end what they began. */
-async function each<Item>(
+/** Processes the items with at most `most` at a time. After an error, waits for the running calls and then throws. */
+async function forEachConcurrently<Item>(
   items: readonly Item[],
   most: number,
   work: (item: Item) => Promise<void>,
@@ -47,27 +45,27 @@ async function each<Item>(
   for (const end of ended) if (end.status === 'rejected') throw end.reason;
 }
 
-async function drilled(options: Options, chosen: readonly Mutation[]): Promise<readonly Judged[]> {
+async function runDrill(options: Options, chosen: readonly Mutation[]): Promise<readonly Judged[]> {
   const { tier, seeds, wholeNodes, processes } = options;
-  const known: Catchers = tier === 'build' ? recorded() : new Map<string, Catcher>();
-  // A build does not look for what nobody ever found.
+  const known: Catchers = tier === 'build' ? readCatchers() : new Map<string, Catcher>();
+  // The build tier skips excused mutations that have no recorded catcher.
   const isLeftOut = ({ name, excused }: Mutation): boolean =>
     tier === 'build' && excused !== undefined && !known.has(name);
   const tried = chosen.filter((mutation) => !isLeftOut(mutation));
   const verdicts: Judged[] = chosen
     .filter(isLeftOut)
     .map((mutation) => [mutation, unnoticed(mutation)]);
-  // Everything starts from one copy: the tree may change while this runs.
+  // Work from one copy, because the source may be edited during the drill.
   const tree = new SoundTree(copyOf(), (what) =>
-    console.error(`${what} fails as it is, too: it notices nothing`),
+    console.error(`${what} also fails without the mutation, so it is ignored`),
   );
   try {
     await tree.expectSound(tried, known);
-    await each(tried, processes, async (mutation) => {
+    await forEachConcurrently(tried, processes, async (mutation) => {
       const most = { cores: seeds, wholeNodes };
       const verdict = await judged(tree, mutation, most, known.get(mutation.name));
       verdicts.push([mutation, verdict]);
-      // At once: a drill takes long, and may be ended.
+      // Record each result at once, because a long drill may be interrupted.
       if (options.record === true && verdict.kind === 'caught')
         record(new Map([[mutation.name, verdict.catcher]]));
       console.error(
@@ -80,7 +78,7 @@ async function drilled(options: Options, chosen: readonly Mutation[]): Promise<r
   return verdicts;
 }
 
-const options = read();
+const options = parseOptions();
 const print = options.markdown === true ? markdownTable : plainTable;
 if (options.bugs === true) {
   console.log(print(bugsTable()));
@@ -88,9 +86,9 @@ if (options.bugs === true) {
 }
 
 const began = performance.now();
-const chosen = chosenBy(options);
-const verdicts = await drilled(options, chosen);
+const chosen = selectMutations(options);
+const verdicts = await runDrill(options, chosen);
 console.log(print(judgedTable(verdicts)));
-if (chosen.length === MUTATIONS.length) console.log(`\n${print(otherwiseTable())}`);
+if (chosen.length === MUTATIONS.length) console.log(`\n${print(unmutatedBugsTable())}`);
 console.log(`\n${closingLines(verdicts).join('\n')}\nin ${seconds(performance.now() - began)}`);
 process.exitCode = verdicts.some(([, { kind }]) => kind === 'survived') ? 1 : 0;

@@ -1,16 +1,15 @@
 /**
- * Judges one mutation: makes it in a copy of the tree in a folder of its own, and looks what notices.
+ * Applies one mutation to a copy of the tree, and searches for a check that fails.
  *
  * ```
  *   in the core   scenarios and seeds of cores ── nothing ──▶ unit tests of the core ── nothing ──▶ survived
  *   beyond it     the test files it names ────── nothing ──▶ seeds of whole nodes ─── nothing ──▶ survived
  * ```
  *
- * Where it is known what noticed it before, only that is tried, and the above where that does not any more. What
- * fails where nothing is taken away, too, is nothing (`sound-tree.ts`).
+ * A recorded catcher is tried first. A check that also fails without the mutation does not count (`sound-tree.ts`).
  */
 import type { Catcher } from './catchers.ts';
-import { drop, mutated } from './copies.ts';
+import { drop, createMutant } from './copies.ts';
 import { isOfCore, type Mutation } from './mutation.ts';
 import {
   attempted,
@@ -19,12 +18,12 @@ import {
   CORES,
   failing,
   type Noticed,
-  tried,
+  runCatcher,
   WHOLE_NODES,
-  wordsOf,
+  describeCatcher,
 } from './noticing.ts';
 import type { Caught, SoundTree } from './sound-tree.ts';
-import { firstSeeds } from './tries.ts';
+import { firstSeeds } from './attempt-protocol.ts';
 
 /** The most seeds that are tried on a mutation. */
 export interface Seeds {
@@ -37,16 +36,16 @@ export type Verdict =
 
 type Search = () => Promise<Noticed | undefined>;
 
-/** @param known what noticed it before */
+/** @param known the recorded catcher of the mutation */
 export async function judged(
   tree: SoundTree,
   mutation: Mutation,
   seeds: Seeds,
   known?: Catcher,
 ): Promise<Verdict> {
-  const folder = mutated(tree.root, mutation);
+  const folder = createMutant(tree.root, mutation);
   const file = isOfCore(mutation) ? CORES : WHOLE_NODES;
-  const again: Search[] = known === undefined ? [] : [() => noticedAgain(folder, known, file)];
+  const again: Search[] = known === undefined ? [] : [() => retryCatcher(folder, known, file)];
   try {
     for (const search of [...again, ...searches(folder, mutation, seeds)]) {
       const noticed = await search();
@@ -59,19 +58,19 @@ export async function judged(
   }
 }
 
-async function noticedAgain(
+async function retryCatcher(
   folder: string,
   known: Catcher,
   file: AttemptFile,
 ): Promise<Noticed | undefined> {
-  const noticed = await tried(folder, known, file);
-  // How long a search would take is not known from this.
+  const noticed = await runCatcher(folder, known, file);
+  // Running one recorded seed does not show how many seeds a search needs.
   return noticed === undefined
     ? undefined
-    : { ...noticed, by: `again ${wordsOf(known)}`, seeds: undefined };
+    : { ...noticed, by: `again ${describeCatcher(known)}`, seeds: undefined };
 }
 
-/** One after the other, until something notices. */
+/** Returns the searches in the order in which to try them. */
 function searches(folder: string, mutation: Mutation, most: Seeds): readonly Search[] {
   if (isOfCore(mutation)) {
     const tries = { scenarios: 'all', seeds: firstSeeds(most.cores) } as const;
@@ -81,7 +80,7 @@ function searches(folder: string, mutation: Mutation, most: Seeds): readonly Sea
   return [() => failing(folder, mutation.tests ?? []), () => attempted(folder, WHOLE_NODES, tries)];
 }
 
-/** What nothing notices, as far as is known without looking. */
+/** Returns the verdict for a mutation that no check detected. */
 export function unnoticed({ excused }: Mutation): Exclude<Verdict, Caught> {
   return excused === undefined ? { kind: 'survived' } : { kind: 'excused', why: excused };
 }

@@ -1,30 +1,30 @@
 /**
- * A mutation takes one defence away, as a small patch of the source: the bug it makes is one that other
- * implementations shipped (`bugs.ts`), or that the papers warn of. Something of ours must notice.
+ * A mutation is a small patch that removes one safeguard. It recreates a bug that another implementation shipped
+ * (`bugs.ts`) or that the Raft papers warn of.
  */
 export interface Mutation {
-  /** Like `vote-not-persisted`. */
+  /** A unique name, such as `vote-not-persisted`. */
   readonly name: string;
   /** What goes wrong without the defence. */
   readonly why: string;
-  /** The numbers in `bugs.ts` of what it makes anew; none: nobody is known to have shipped it. */
+  /** The numbers in `bugs.ts` of the bugs that this mutation recreates, if any. */
   readonly bugs: readonly string[];
   readonly patches: readonly Patch[];
-  /** Beyond the core: the test files that are to notice it. Without them, seeds of whole nodes are. */
+  /** For a mutation outside the Raft core, the test files to run before whole nodes are simulated. */
   readonly tests?: readonly string[];
-  /** Why nothing can notice it, where that is so: then it is no defence, or another one covers it. */
+  /** Why no check can detect the mutation, for example because a second safeguard covers it. */
   readonly excused?: string;
 }
 
 export interface Patch {
-  /** Below `src`. */
+  /** A path relative to `src`. */
   readonly file: string;
-  /** Occurs exactly once. */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
 }
 
-/** Below `src`: what is here is judged by scenarios and by seeds of cores, of which there are many a second. */
+/** The Raft core, relative to `src`. Its mutations are checked by scenarios and by the fast simulation of cores. */
 export const CORE = 'protocols/raft/core/';
 
 export function isOfCore({ patches }: Mutation): boolean {

@@ -1,4 +1,4 @@
-/** Defences that have to do with disks: what must be on them before anything leaves, and what they can prove. */
+/** Mutations of Raft's durability rules: persisting before sending, and handling disk failures. */
 import type { Mutation } from './mutation.ts';
 
 export const DISK_MUTATIONS: readonly Mutation[] = [

@@ -1,4 +1,4 @@
-/** Defences of elections: terms, votes, pre-votes, stickiness, the quorum a leader needs. */
+/** Mutations of elections: terms, votes, pre-votes, leader stickiness and quorum checks. */
 import type { Mutation } from './mutation.ts';
 
 export const ELECTION_MUTATIONS: readonly Mutation[] = [

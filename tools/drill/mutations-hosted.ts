@@ -1,4 +1,4 @@
-/** Defences beyond the core of who hosts it: its disk, its machine, its snapshots, what it carries to the leader. */
+/** Mutations of the code that hosts the Raft core: disk writes, the state machine, snapshots and forwarding. */
 import type { Mutation } from './mutation.ts';
 
 export const HOST_MUTATIONS: readonly Mutation[] = [

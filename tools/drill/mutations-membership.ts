@@ -1,4 +1,4 @@
-/** Defences of changes of members and of transfers of leadership. */
+/** Mutations of membership changes and leadership transfers. */
 import type { Mutation } from './mutation.ts';
 
 export const MEMBERSHIP_MUTATIONS: readonly Mutation[] = [

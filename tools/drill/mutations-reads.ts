@@ -1,4 +1,4 @@
-/** Defences of reads, of quiet groups, and of time. */
+/** Mutations of reads, idle groups and timing. */
 import type { Mutation } from './mutation.ts';
 
 export const READ_MUTATIONS: readonly Mutation[] = [

@@ -1,4 +1,4 @@
-/** Defences of replication, commits, snapshots and compaction. */
+/** Mutations of replication, commits, snapshots and compaction. */
 import type { Mutation } from './mutation.ts';
 
 export const REPLICATION_MUTATIONS: readonly Mutation[] = [

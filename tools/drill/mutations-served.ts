@@ -1,4 +1,4 @@
-/** Defences beyond the core of what clients are told: tokens, retries, streams. */
+/** Mutations of the guarantees to clients: fencing tokens, retries and streams. */
 import type { Mutation } from './mutation.ts';
 
 export const SERVICE_MUTATIONS: readonly Mutation[] = [

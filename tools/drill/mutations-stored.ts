@@ -1,4 +1,4 @@
-/** Defences beyond the core of what is stored: sums, syncs, snapshot files. */
+/** Mutations of storage: checksums, fsyncs and snapshot files. */
 import type { Mutation } from './mutation.ts';
 
 export const STORE_MUTATIONS: readonly Mutation[] = [

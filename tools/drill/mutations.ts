@@ -1,4 +1,4 @@
-/** All mutations: each takes away one defence that some implementation of Raft once lacked, or that the papers ask for. */
+/** All mutations, in the order that `--from`, `--to` and `--every` refer to. */
 import { DISK_MUTATIONS } from './mutations-disk.ts';
 import { ELECTION_MUTATIONS } from './mutations-election.ts';
 import { HOST_MUTATIONS } from './mutations-hosted.ts';

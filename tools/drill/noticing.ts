@@ -1,34 +1,34 @@
-/** Runs scenarios, seeds and test files in a copy of the tree, and says what of them notices that something is wrong. */
+/** Runs scenarios, seeds and test files in a copy of the tree, and returns those that fail. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Catcher } from './catchers.ts';
 import { type Ended, ran } from './processes.ts';
-import { type Attempt, lastOf, type Tries } from './tries.ts';
+import { type Attempt, parseLastLine, type Tries } from './attempt-protocol.ts';
 
 export const CORES = 'tools/drill/attempt.ts';
 export const WHOLE_NODES = 'tools/drill/attempt-whole.ts';
 export type AttemptFile = typeof CORES | typeof WHOLE_NODES;
 export const CORE_TESTS = 'test/protocols/raft/core';
-/** An attempt speaks before each scenario and each seed: one that does not come to rest is caught by that. */
-const TRY_MS_MOST = 60_000;
-/** So is one that needs more. */
-const MEMORY_MOST = '--max-old-space-size=1024';
-/** Test files are silent until their end; of one that is named, the above holds. */
-const TESTS_MS_MOST = 180_000;
+/** An attempt prints a line before each scenario and seed. It counts as hung after this long without output. */
+const CHECK_TIMEOUT_MS = 60_000;
+/** An attempt that exceeds this heap also counts as hung. */
+const HEAP_LIMIT = '--max-old-space-size=1024';
+/** The timeout for test files, which print nothing until they end. A single named test gets the shorter timeout. */
+const TESTS_TIMEOUT_MS = 180_000;
 
 export interface Noticed {
-  /** In words. */
+  /** Describes the failed checks, for display. */
   readonly by: string;
-  /** How many seeds it took; undefined: no seed noticed it, or it was not counted. */
+  /** The number of seeds tried until one failed. Undefined if none failed or they were not counted. */
   readonly seeds: number | undefined;
-  /** Each is enough to notice it again; the quickest first. */
+  /** The checks that failed, fastest first. */
   readonly catchers: readonly Catcher[];
-  /** Something was not done in time, or never. */
+  /** True if a check timed out or hung. */
   readonly isByTime: boolean;
 }
 
-/** Tries again what noticed something before. @param file that knows its seed */
-export function tried(
+/** Runs a single check. `file` selects the simulator for a seed. */
+export function runCatcher(
   folder: string,
   catcher: Catcher,
   file: AttemptFile,
@@ -49,27 +49,26 @@ export async function attempted(
   file: AttemptFile,
   tries: Tries,
 ): Promise<Noticed | undefined> {
-  const args = [MEMORY_MOST, '--import', 'tsx', file, JSON.stringify(tries)];
-  const ended = await ran(args, folder, TRY_MS_MOST);
-  const last = lastOf(ended.said);
-  if (last === undefined) throw new Error(`an attempt said nothing: ${ended.complained}`);
+  const args = [HEAP_LIMIT, '--import', 'tsx', file, JSON.stringify(tries)];
+  const ended = await ran(args, folder, CHECK_TIMEOUT_MS);
+  const last = parseLastLine(ended.said);
+  if (last === undefined) throw new Error(`an attempt printed nothing: ${ended.stderr}`);
   if ('found' in last) return noticedIn(last.found);
-  if (isWithoutEnd(ended)) return withoutEnd(last.trying);
-  throw new Error(`an attempt ended at ${wordsOf(last.trying)}: ${ended.complained}`);
+  if (isHung(ended)) return hangResult(last.trying);
+  throw new Error(`an attempt ended at ${describeCatcher(last.trying)}: ${ended.stderr}`);
 }
 
-/** It was ended for the time it took, or ended itself for want of memory. */
-function isWithoutEnd({ wasSilent, signal }: Ended): boolean {
+/** Returns whether the process timed out, or aborted as it does when out of memory. */
+function isHung({ wasSilent, signal }: Ended): boolean {
   return wasSilent || signal === 'SIGABRT';
 }
 
-function withoutEnd(catcher: Catcher): Noticed {
-  const by = `it does not come to rest (${wordsOf(catcher)})`;
+function hangResult(catcher: Catcher): Noticed {
+  const by = `timed out or ran out of memory (${describeCatcher(catcher)})`;
   return { by, seeds: undefined, catchers: [catcher], isByTime: true };
 }
 
-/** What a catcher is called where it is printed. */
-export function wordsOf(catcher: Catcher): string {
+export function describeCatcher(catcher: Catcher): string {
   if ('scenario' in catcher) return catcher.scenario.replace('.txt', '');
   return 'seed' in catcher ? `seed ${catcher.seed}` : catcher.test;
 }
@@ -77,7 +76,7 @@ export function wordsOf(catcher: Catcher): string {
 function noticedIn(found: Attempt): Noticed | undefined {
   const catchers = catchersIn(found);
   if (catchers.length === 0) return undefined;
-  return { by: wordsOfAttempt(found), seeds: found.seed, catchers, isByTime: false };
+  return { by: describeAttempt(found), seeds: found.seed, catchers, isByTime: false };
 }
 
 function catchersIn({ scenarios, seed }: Attempt): readonly Catcher[] {
@@ -87,8 +86,8 @@ function catchersIn({ scenarios, seed }: Attempt): readonly Catcher[] {
   ];
 }
 
-function wordsOfAttempt({ scenarios, law }: Attempt): string {
-  const [first, ...more] = scenarios.map((scenario) => wordsOf({ scenario }));
+function describeAttempt({ scenarios, law }: Attempt): string {
+  const [first, ...more] = scenarios.map((scenario) => describeCatcher({ scenario }));
   const others = more.length > 0 ? ` and ${more.length} more` : '';
   const parts = [
     ...(first === undefined ? [] : [`${first}${others}`]),
@@ -97,7 +96,7 @@ function wordsOfAttempt({ scenarios, law }: Attempt): string {
   return parts.join('; ');
 }
 
-/** What vitest reports of one file. */
+/** The result of one file in vitest's JSON report. */
 interface FileReport {
   readonly name: string;
   readonly status: string;
@@ -111,20 +110,14 @@ interface TestReport {
   readonly failureMessages: readonly string[];
 }
 
-/**
- * What a test says that waited for too long: by its own patience, or by vitest's, whose report has of that only the
- * mark under which the place of the test was kept.
- */
-const TOO_LATE = /waited .*in vain|timed out in \d+ ?ms|STACK_TRACE_ERROR/;
-/** Several may run in one copy at the same time. */
+/** Matches the timeouts of test helpers and of vitest. Vitest's JSON report may show one only as STACK_TRACE_ERROR. */
+const TIMED_OUT = /waited .*in vain|timed out in \d+ ?ms|STACK_TRACE_ERROR/;
+/** Makes report names unique, because several runs may share a copy. */
 let reportsWritten = 0;
 
 /**
- * Runs test files.
- *
- * @param names of the only tests in them to run; undefined: all
- * @returns those that fail
- * @throws where one cannot even be read: that proves nothing
+ * Runs test files, or only the tests in `names`, and returns the failures. Throws if a file cannot be loaded, because that
+ * does not show that a test detects the mutation.
  */
 export async function failing(
   folder: string,
@@ -132,10 +125,10 @@ export async function failing(
   names?: readonly string[],
 ): Promise<Noticed | undefined> {
   const [first] = files;
-  // Without files to run, vitest runs all there are.
+  // Without file arguments, vitest would run every test.
   if (first === undefined) return undefined;
-  const reports = await reported(folder, files, names);
-  if (reports === undefined) return withoutEnd({ test: first });
+  const reports = await runVitest(folder, files, names);
+  if (reports === undefined) return hangResult({ test: first });
   const failed = reports.filter(({ status }) => status === 'failed');
   const unread = failed.find(({ assertionResults }) => assertionResults.length === 0);
   if (unread !== undefined) throw new Error(`${unread.name}: ${unread.message}`);
@@ -144,13 +137,13 @@ export async function failing(
     by: failed.map(({ name }) => name.slice(folder.length + 1)).join(', '),
     seeds: undefined,
     catchers: failed.map((report) => catcherIn(folder, report)),
-    isByTime: failed.some(isTooLate),
+    isByTime: failed.some(hasTimedOut),
   };
 }
 
-function isTooLate({ message, assertionResults }: FileReport): boolean {
+function hasTimedOut({ message, assertionResults }: FileReport): boolean {
   const messages = assertionResults.flatMap(({ failureMessages }) => failureMessages);
-  return [message, ...messages].some((text) => TOO_LATE.test(text));
+  return [message, ...messages].some((text) => TIMED_OUT.test(text));
 }
 
 function catcherIn(folder: string, { name: path, assertionResults }: FileReport): Catcher {
@@ -159,14 +152,14 @@ function catcherIn(folder: string, { name: path, assertionResults }: FileReport)
   return failed === undefined ? { test } : { test, name: failed.fullName };
 }
 
-/** @returns undefined where the files did not come to rest */
-async function reported(
+/** Returns vitest's report of each file, or undefined if vitest hung. */
+async function runVitest(
   folder: string,
   files: readonly string[],
   names: readonly string[] | undefined,
 ): Promise<readonly FileReport[] | undefined> {
   const deep = files.some((file) => file.endsWith('.deep.test.ts')) ? ['--project', 'deep'] : [];
-  // One that fails is enough; others would each wait for what does not come.
+  // Stop at the first failure, because each further test might wait for its timeout.
   const words = [
     'run',
     '--project',
@@ -179,15 +172,15 @@ async function reported(
   const outputFile = join(folder, `report-${(reportsWritten += 1)}.json`);
   const args = ['node_modules/vitest/vitest.mjs', ...words, `--outputFile=${outputFile}`, ...files];
   const only = names === undefined ? [] : ['--testNamePattern', patternOf(names)];
-  // Tests that wait for what does not come are ended here sooner than by themselves.
-  const patience = ['--testTimeout=30000', '--hookTimeout=30000'];
-  const silence = names?.length === 1 ? TRY_MS_MOST : TESTS_MS_MOST;
-  const ended = await ran([...args, ...only, ...patience], folder, silence);
+  // Shorten the timeouts, because mutations often make tests hang.
+  const timeouts = ['--testTimeout=30000', '--hookTimeout=30000'];
+  const silence = names?.length === 1 ? CHECK_TIMEOUT_MS : TESTS_TIMEOUT_MS;
+  const ended = await ran([...args, ...only, ...timeouts], folder, silence);
   if (existsSync(outputFile))
     return (JSON.parse(readFileSync(outputFile, 'utf8')) as { testResults: FileReport[] })
       .testResults;
-  if (isWithoutEnd(ended)) return undefined;
-  throw new Error(`no report of ${files.join(', ')}: ${ended.complained}`);
+  if (isHung(ended)) return undefined;
+  throw new Error(`no report of ${files.join(', ')}: ${ended.stderr}`);
 }
 
 function patternOf(names: readonly string[]): string {

@@ -1,4 +1,4 @@
-/** What can be asked of a drill: its options, their meaning, and what they choose. */
+/** The command-line options of the drill. */
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Mutation } from './mutation.ts';
@@ -19,62 +19,62 @@ export interface Options {
   readonly markdown?: true;
 }
 
-function whole(text: string): number {
+function parseCount(text: string): number {
   const value = Number(text);
   if (Number.isInteger(value) && value > 0) return value;
-  throw new InvalidArgumentError('a whole number is wanted');
+  throw new InvalidArgumentError('Expected a positive integer.');
 }
 
-/** Ends the process where what is asked for makes no sense. */
-export function read(): Options {
+/** Parses the command line. Exits the process if it is invalid. */
+export function parseOptions(): Options {
   const command = new Command('drill')
-    .description('Takes defences away and looks whether anything notices.')
+    .description(
+      'Removes one safeguard at a time from a copy of the source, and checks that a test fails.',
+    )
     .addOption(
-      new Option(
-        '--tier <name>',
-        'full: all that may notice; build: what noticed it before, and all only where that does not',
-      )
+      new Option('--tier <name>', 'full: search all checks; build: try the recorded check first')
         .choices(['full', 'build'])
         .default('full'),
     )
-    .option('--seeds <n>', 'most seeds of cores to try on each', whole, 500)
+    .option('--seeds <n>', 'maximum seeds for each mutation of the Raft core', parseCount, 500)
     .option(
       '--whole-nodes <n>',
-      'most seeds of whole nodes to try on each beyond the core',
-      whole,
+      'maximum seeds of whole nodes for each other mutation',
+      parseCount,
       150,
     )
-    .option(
-      '--processes <n>',
-      'so many at once (one for each processor)',
-      whole,
-      availableParallelism(),
-    )
+    .option('--processes <n>', 'parallel processes', parseCount, availableParallelism())
     .option('--only <part>', 'only mutations whose name contains this')
-    .option('--bug <number>', 'only mutations that make this bug')
-    .option('--from <n>', 'go on with the nth mutation', whole, 1)
-    .option('--to <n>', 'end with the nth mutation', whole, MUTATIONS.length)
+    .option('--bug <number>', 'only mutations that recreate this bug')
+    .option('--from <n>', 'start with the nth mutation', parseCount, 1)
+    .option('--to <n>', 'end with the nth mutation', parseCount, MUTATIONS.length)
     .option(
       '--every <n>',
       'only every nth of the chosen mutations, starting with the first',
-      whole,
+      parseCount,
       1,
     )
-    .option('--record', 'write down what noticed each, for the tier of builds')
-    .option('--bugs', 'only say which bugs of others are known, and where each is on record')
-    .option('--markdown', 'print tables for a page')
-    .showHelpAfterError('(--help shows what there is)')
+    .option('--record', 'record the check that detected each mutation, for --tier build')
+    .option('--bugs', 'list the known bugs and their sources, and exit')
+    .option('--markdown', 'print Markdown tables')
+    .showHelpAfterError('(--help lists the options)')
     .parse();
   const options = command.opts<Options>();
-  // A build that drills nothing would pass for one in which everything was noticed.
-  if (chosenBy(options).length === 0)
+  // An empty selection would pass without checking anything.
+  if (selectMutations(options).length === 0)
     command.error('error: --only, --bug, --from and --to choose none of the mutations');
   return options;
 }
 
 type Selection = Pick<Options, 'from' | 'to' | 'every' | 'only' | 'bug'>;
 
-export function chosenBy({ from, to, every, only = '', bug }: Selection): readonly Mutation[] {
+export function selectMutations({
+  from,
+  to,
+  every,
+  only = '',
+  bug,
+}: Selection): readonly Mutation[] {
   return MUTATIONS.slice(from - 1, to)
     .filter(({ name, bugs }) => name.includes(only) && (bug === undefined || bugs.includes(bug)))
     .filter((_, position) => position % every === 0);

@@ -1,14 +1,8 @@
 /**
- * The tree as it is, in a copy of its own. What fails there, too, has noticed nothing.
+ * An unmodified copy of the tree. A failed check detects a mutation only if it passes here.
  *
- * ```
- *   before a drill    what is known to notice one, and where searches begin ── fails ──▶ no drill
- *   a catch           of something that passed here already ──────────────────────────▶ believed
- *                     of anything else, or for want of time ──▶ tried here ── passes ─▶ believed
- *                                                                        └── fails ──▶ no catch
- * ```
- *
- * What was too late is tried here anew each time: that it came in time once says nothing of how busy the machine is now.
+ * Before a drill, the recorded catchers and the first checks of each search must pass. Other checks run on demand. Passes
+ * are cached, but a check that timed out always runs again, because the machine may be busier now.
  */
 import type { Catcher, Catchers } from './catchers.ts';
 import { isOfCore, type Mutation } from './mutation.ts';
@@ -19,41 +13,41 @@ import {
   CORES,
   failing,
   type Noticed,
-  tried,
+  runCatcher,
   WHOLE_NODES,
-  wordsOf,
+  describeCatcher,
 } from './noticing.ts';
-import { firstSeeds } from './tries.ts';
+import { firstSeeds } from './attempt-protocol.ts';
 
-/** So many seeds say that what is as it is keeps every law. */
+/** The number of seeds that must pass on the unmodified tree before a search. */
 const SOUND_SEEDS = { cores: 100, wholeNodes: 5 } as const;
-/** All scenarios are below it. */
+/** The prefix of all scenario paths. */
 const SCENARIOS = 'scenarios/';
 
-/** What noticed a mutation, and passes without it. */
+/** The verdict for a mutation that fails a check which passes without it. */
 export interface Caught {
   readonly kind: 'caught';
-  /** In words. */
+  /** Describes the failed checks, for display. */
   readonly by: string;
-  /** How many seeds it took; undefined: no seed noticed it, or it was not counted. */
+  /** The number of seeds tried until one failed. Undefined if none failed or they were not counted. */
   readonly seeds: number | undefined;
-  /** What is enough to notice it again. */
+  /** The check to record for later drills. */
   readonly catcher: Catcher;
 }
 
 export class SoundTree {
   readonly root: string;
   readonly #onFailing: (what: string) => void;
-  /** Like `test/a.test.ts/its name/`: with each path, all below it passed here. */
+  /** The path prefixes of the checks that passed, such as `test/a.test.ts/its name/`. */
   readonly #passed = new Set<string>();
 
-  /** @param onFailing told what does not count, since it fails here, too */
+  /** @param onFailing called for each check that also fails without the mutation */
   constructor(root: string, onFailing: (what: string) => void) {
     this.root = root;
     this.#onFailing = onFailing;
   }
 
-  /** What is as it is must pass, or everything would be noticed. @throws when it does not */
+  /** Throws if the unmodified tree fails its checks, because every mutation would then appear to be detected. */
   async expectSound(mutations: readonly Mutation[], known: Catchers): Promise<void> {
     const searched = mutations.filter(({ name }) => !known.has(name));
     const beyond = searched.filter((mutation) => !isOfCore(mutation));
@@ -62,22 +56,23 @@ export class SoundTree {
     await this.#expectKnown(mutations, known);
   }
 
-  /** @returns what counts of what was noticed, if anything does */
+  /** Returns a verdict for the first of the failed checks that passes without the mutation, if any. */
   async believed(noticed: Noticed, file: AttemptFile): Promise<Caught | undefined> {
     const { by, seeds, catchers, isByTime } = noticed;
     for (const [place, catcher] of catchers.entries()) {
       if (await this.#passes(catcher, file, isByTime)) {
-        const words = place === 0 ? { by, seeds } : { by: wordsOf(catcher), seeds: undefined };
+        const words =
+          place === 0 ? { by, seeds } : { by: describeCatcher(catcher), seeds: undefined };
         return { kind: 'caught', ...words, catcher };
       }
-      this.#onFailing(wordsOf(catcher));
+      this.#onFailing(describeCatcher(catcher));
     }
     return undefined;
   }
 
   async #passes(catcher: Catcher, file: AttemptFile, isByTime: boolean): Promise<boolean> {
     if (!isByTime && this.#hasPassed(catcher, file)) return true;
-    if ((await tried(this.root, catcher, file)) !== undefined) return false;
+    if ((await runCatcher(this.root, catcher, file)) !== undefined) return false;
     this.#note(file, [catcher]);
     return true;
   }
@@ -93,22 +88,22 @@ export class SoundTree {
 
   async #expectCore(): Promise<void> {
     const seeds = firstSeeds(SOUND_SEEDS.cores);
-    expectNothing('the core', await attempted(this.root, CORES, { scenarios: 'all', seeds }));
-    expectNothing('the core', await failing(this.root, [CORE_TESTS]));
+    assertPassed('the core', await attempted(this.root, CORES, { scenarios: 'all', seeds }));
+    assertPassed('the core', await failing(this.root, [CORE_TESTS]));
     this.#passed.add(SCENARIOS);
     this.#note(CORES, [...seeds.map((seed) => ({ seed })), { test: CORE_TESTS }]);
   }
 
   async #expectWhole(mutations: readonly Mutation[]): Promise<void> {
     const files = [...new Set(mutations.flatMap(({ tests = [] }) => tests))];
-    expectNothing('the tree', await failing(this.root, files));
+    assertPassed('the tree', await failing(this.root, files));
     const seeds = firstSeeds(SOUND_SEEDS.wholeNodes);
-    expectNothing('the tree', await attempted(this.root, WHOLE_NODES, { scenarios: [], seeds }));
+    assertPassed('the tree', await attempted(this.root, WHOLE_NODES, { scenarios: [], seeds }));
     const passed = [...seeds.map((seed) => ({ seed })), ...files.map((test) => ({ test }))];
     this.#note(WHOLE_NODES, passed);
   }
 
-  /** Everything that is known to notice one of them passes where nothing is taken away. */
+  /** Throws if a recorded catcher fails on the unmodified tree. */
   async #expectKnown(mutations: readonly Mutation[], known: Catchers): Promise<void> {
     const catchers = (isCore: boolean): readonly Catcher[] =>
       mutations
@@ -118,20 +113,20 @@ export class SoundTree {
     const scenarios = unique(cores, (one) => ('scenario' in one ? one.scenario : undefined));
     const within = { scenarios, seeds: seedsOf(cores) };
     const beyond = { scenarios: [], seeds: seedsOf(wholeNodes) };
-    expectNothing('the core', await attempted(this.root, CORES, within));
-    expectNothing('the tree', await attempted(this.root, WHOLE_NODES, beyond));
+    assertPassed('the core', await attempted(this.root, CORES, within));
+    assertPassed('the tree', await attempted(this.root, WHOLE_NODES, beyond));
     const tests = [...cores, ...wholeNodes].filter((one) => 'test' in one);
     const files = unique(tests, ({ test }) => test);
     const names = unique(tests, ({ name }) => name);
-    // Where one of them is a whole file, all are run whole.
+    // The name filter applies to all files, so omit it if any catcher is an entire file.
     const areNamed = tests.every(({ name }) => name !== undefined);
-    expectNothing('the tree', await failing(this.root, files, areNamed ? names : undefined));
+    assertPassed('the tree', await failing(this.root, files, areNamed ? names : undefined));
     this.#note(CORES, cores);
     this.#note(WHOLE_NODES, wholeNodes);
   }
 }
 
-/** Each ends with a stroke, so that no other begins with it but those below. */
+/** Returns the cache path of a check. The trailing slash keeps seed 1 from being a prefix of seed 10. */
 function pathOf(file: AttemptFile, catcher: Catcher): string {
   if ('scenario' in catcher) return `${SCENARIOS}${catcher.scenario}/`;
   if ('seed' in catcher) return `${file}/${catcher.seed}/`;
@@ -149,6 +144,6 @@ function unique<Of, Found>(
   return [...new Set(all.map(find))].filter((found) => found !== undefined);
 }
 
-function expectNothing(what: string, noticed: Noticed | undefined): void {
-  if (noticed !== undefined) throw new Error(`${what} fails as it is: ${noticed.by}`);
+function assertPassed(what: string, noticed: Noticed | undefined): void {
+  if (noticed !== undefined) throw new Error(`${what} fails without a mutation: ${noticed.by}`);
 }

@@ -1,4 +1,4 @@
-/** What a drill prints: which bug was made anew, what noticed it, how many seeds that took, and what was not made. */
+/** Formats the results of a drill. */
 import { figure, type TableColumn, type TextTable } from '../table.ts';
 import { type Bug, BUGS } from './bugs.ts';
 import type { Verdict } from './judging.ts';
@@ -16,7 +16,7 @@ const ROWS: {
   survived: () => ['NOTHING', NONE],
 };
 
-/** What noticed it, and after how many seeds. */
+/** Returns the cells for the detecting check and the number of seeds. */
 export function rowOf(verdict: Verdict): string[] {
   const row = ROWS[verdict.kind] as (verdict: Verdict) => string[];
   return row(verdict);
@@ -33,27 +33,26 @@ export function judgedTable(judged: readonly Judged[]): TextTable {
   return {
     columns: [
       left('bug'),
-      left('defence taken away'),
+      left('mutation'),
       left('noticed by'),
       { title: 'seeds', align: 'right' },
     ],
-    // Those that nobody is known to have shipped come last.
+    // Mutations without a known bug sort last.
     rows: rows.sort(([one = ''], [other = '']) => (one < other ? -1 : Number(one > other))),
   };
 }
 
-/** All bugs, and where each is on record. */
 export function bugsTable(): TextTable {
   return {
-    columns: [left('bug'), left('what went wrong'), left('on record')],
+    columns: [left('bug'), left('what went wrong'), left('source')],
     rows: BUGS.map(({ number, what, source }) => [number, what, source]),
   };
 }
 
-/** The bugs that no mutation makes, and what is looked at instead, or why they cannot be here. */
-export function otherwiseTable(): TextTable {
+/** Lists the bugs without a mutation, each with its tests or the reason why it cannot occur. */
+export function unmutatedBugsTable(): TextTable {
   return {
-    columns: [left('bug'), left('not made by a mutation')],
+    columns: [left('bug'), left('why it has no mutation')],
     rows: BUGS.flatMap((bug) => {
       const words = otherwise(bug);
       return words === undefined ? [] : [[bug.number, words]];
@@ -62,7 +61,7 @@ export function otherwiseTable(): TextTable {
 }
 
 function otherwise({ tests, absent }: Bug): string | undefined {
-  return tests === undefined ? absent : `looked for by ${tests.join(', ')}`;
+  return tests === undefined ? absent : `covered by ${tests.join(', ')}`;
 }
 
 export function closingLines(judged: readonly Judged[]): string[] {

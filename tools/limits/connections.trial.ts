@@ -31,7 +31,7 @@ function claim(filter: object): string {
   return `POST /v1/work/claim HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 }
 
-/** Connections to one port of this machine, and the first answer that each got. */
+/** Connections to one local port, and the first response on each. */
 class Crowd {
   readonly answers: string[] = [];
   readonly #sockets: Socket[] = [];
@@ -145,7 +145,7 @@ test('bounds the memory of subscribers that stop reading, and serves one that re
     onTestFinished(() => socket.terminate());
     await once(socket, 'open');
     socket.pause();
-    // As long as the subscriber needs to fill its socket.
+    // This read gives the subscription time to fill its socket buffer.
     await statusOf(`${node.url}/v1/log`);
   }
   const reader = await Listening.connect(node.url, 'after=0&type=cancel_work');

@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 
-/** By the sections of the page. */
+/** Test files, grouped by the sections of `docs/limits.md`. */
 const SUITE = {
   requests: [
     'api/server/long-answers',

@@ -1,4 +1,4 @@
-/** Whatever fills a node, it refuses or drops the oldest before its heap is used up, and it starts again. */
+/** Checks that a full node refuses writes or drops old data before its heap runs out, and that it can restart. */
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';

@@ -30,7 +30,7 @@ interface Argument {
 const HIDDEN = new Set(['timeout', 'forward']);
 const TIME = /^(?:since|until|\w+_time)$/;
 
-/** How writes are repeated that do not follow from their headers. `_core/request.py` explains the kinds. */
+/** The retry kinds of operations whose headers do not imply one. `_core/request.py` explains the kinds. */
 const KINDS: Readonly<Record<string, string>> = {
   postCommandsBatch: 'batch',
   reportNode: 'repeatable',

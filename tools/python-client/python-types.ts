@@ -35,7 +35,7 @@ const SCALARS: Readonly<Record<string, string>> = {
   null: 'None',
 };
 
-/** The names of objects that users write, in place of the names of their positions. */
+/** Readable names for input types, which replace the names derived from their schema paths. */
 const NAMES: Readonly<Record<string, string>> = {
   AddWorkRequires: 'Requires',
   AddWorkBatchItemsItem: 'NamedWork',
@@ -180,7 +180,7 @@ export class PythonTypes {
     return this.#inputs.get(shape)!;
   }
 
-  /** The name of a position may be that of a component, as with the field `aggregate` of `Job`. */
+  /** Returns an unused name. A derived name can collide with a component, as for the field `aggregate` of `Job`. */
   #freeName(name: string, schema: Schema): string {
     const component = this.#components[name];
     const isTaken = this.#definitions.has(name) || (component ?? schema) !== schema;

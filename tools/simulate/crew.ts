@@ -1,30 +1,22 @@
-/**
- * Seeds run by several processes at once. Every seed is a world of its own, so it does not matter who runs
- * it; the first that breaks a law ends them all.
- *
- * ```
- *  crew ── a seed ──▶ process
- *       ◀─ what came of it: then the next
- * ```
- */
+/** Distributes seeds over a pool of processes. The first failure stops all of them. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
-import type { Ran, Wanted } from './kinds.ts';
+import type { RunResult, Wanted } from './kinds.ts';
 import type { Kind } from './options.ts';
 
-export interface ToCrew {
+export interface SeedRequest {
   readonly kind: Kind;
   readonly seed: number;
   readonly wanted: Wanted;
 }
 
-export interface FromCrew {
+export interface SeedResponse {
   readonly seed: number;
-  readonly ran: Ran;
+  readonly ran: RunResult;
 }
 
-/** A seed that failed, and how: undefined where a law says it. */
-export interface Failed {
+/** A failed seed. `how` describes a hang or a crash, and is undefined for a violated invariant. */
+export interface SeedFailure {
   readonly seed: number;
   readonly how: string | undefined;
 }
@@ -34,39 +26,42 @@ export interface Work {
   readonly wanted: Wanted;
   readonly seeds: Iterator<number, void>;
   readonly processes: number;
-  readonly onRan: (ran: Ran) => void;
+  readonly onRan: (ran: RunResult) => void;
 }
 
-/** A seed takes a second or two; one that takes so long does not come to rest. */
-const SEED_MS_MOST = 300_000;
+/** A seed counts as hung after this time. It normally takes a second or two. */
+const SEED_TIMEOUT_MS = 300_000;
 
 /** @returns the first seed that failed, if any did */
-export function runSeeds({ kind, wanted, seeds, processes, onRan }: Work): Promise<Failed | void> {
+export function runSeeds({
+  kind,
+  wanted,
+  seeds,
+  processes,
+  onRan,
+}: Work): Promise<SeedFailure | void> {
   return new Promise((resolve) => {
-    const crew: ChildProcess[] = [];
+    const pool: ChildProcess[] = [];
     let working = processes;
-    const end = (failed?: Failed): void => {
-      for (const child of crew) child.kill('SIGKILL');
+    const end = (failed?: SeedFailure): void => {
+      for (const child of pool) child.kill('SIGKILL');
       resolve(failed);
     };
-    const hire = (): void => {
+    const startProcess = (): void => {
       const child = fork(join(import.meta.dirname, 'seed-process.ts'), [], {
         execArgv: ['--import', 'tsx'],
         serialization: 'advanced',
       });
-      crew.push(child);
+      pool.push(child);
       let seed = 0;
-      let patience: NodeJS.Timeout | undefined;
+      let timeout: NodeJS.Timeout | undefined;
       const next = (): void => {
-        clearTimeout(patience);
+        clearTimeout(timeout);
         const task = seeds.next();
         if (task.done === true) return leave();
         seed = task.value;
-        patience = setTimeout(
-          () => end({ seed, how: 'it does not come to rest' }),
-          SEED_MS_MOST,
-        ).unref();
-        child.send({ kind, seed, wanted } satisfies ToCrew);
+        timeout = setTimeout(() => end({ seed, how: 'it timed out' }), SEED_TIMEOUT_MS).unref();
+        child.send({ kind, seed, wanted } satisfies SeedRequest);
       };
       const leave = (): void => {
         child.removeAllListeners('exit');
@@ -74,7 +69,7 @@ export function runSeeds({ kind, wanted, seeds, processes, onRan }: Work): Promi
         working -= 1;
         if (working === 0) resolve();
       };
-      child.on('message', ({ ran }: FromCrew) => {
+      child.on('message', ({ ran }: SeedResponse) => {
         onRan(ran);
         if (ran.isBroken) end({ seed, how: undefined });
         else next();
@@ -82,6 +77,6 @@ export function runSeeds({ kind, wanted, seeds, processes, onRan }: Work): Promi
       child.once('exit', (code) => end({ seed, how: `its process ended with ${code}` }));
       next();
     };
-    for (let process = 0; process < processes; process += 1) hire();
+    for (let process = 0; process < processes; process += 1) startProcess();
   });
 }

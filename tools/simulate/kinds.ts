@@ -1,4 +1,4 @@
-/** What can be simulated: whole nodes, or the cores of one Raft group. */
+/** One interface for both simulators: whole nodes, and the cores of one Raft group. */
 import { RaftCore } from '../../src/protocols/raft/core/core.ts';
 import type { CoreMaker } from '../../test/support/simulation/raft-core/core-under-test.ts';
 import * as cores from '../../test/support/simulation/raft-core/plan.ts';
@@ -15,29 +15,29 @@ import { shrink as shrinkNodes } from '../../test/support/simulation/whole-node/
 
 export type Wanted = WantedOf;
 
-export interface Ran {
+export interface RunResult {
   readonly isBroken: boolean;
-  /** Equal for equal runs. */
+  /** A hash of the run, for checking determinism. */
   readonly fingerprint: number;
   readonly figures: readonly (readonly [what: string, count: number])[];
 }
 
-/** A run with all that happened in it. */
-export interface Told extends Ran {
-  /** The plan, in words. */
+/** The result of a run, with its event log. */
+export interface TracedResult extends RunResult {
+  /** A description of the plan. */
   readonly told: string;
   readonly lines: readonly string[];
 }
 
-export interface Simulated {
+export interface Simulator {
   readonly faults: readonly string[];
-  run(seed: number, wanted: Wanted): Promise<Ran>;
-  told(seed: number, wanted: Wanted): Promise<Told>;
-  /** The shrunk story of a seed that breaks a law. */
+  run(seed: number, wanted: Wanted): Promise<RunResult>;
+  told(seed: number, wanted: Wanted): Promise<TracedResult>;
+  /** Shrinks a failing run, and returns its formatted events. */
   shrunk(seed: number, wanted: Wanted, lines: number): Promise<string>;
 }
 
-/** What runs of both have in common. */
+/** The result fields that both simulators share. */
 interface Outcome {
   readonly violations: readonly Violation[];
   readonly fingerprint: number;
@@ -58,7 +58,7 @@ function planOfNodes(seed: number, { faults, ...wanted }: Wanted): wholeNodes.Pl
   return wholeNodes.drawPlan(seed, { ...wanted, faults: faults === undefined ? undefined : meant });
 }
 
-function ranOf({ violations, fingerprint, figures, committed }: Outcome): Ran {
+function resultOf({ violations, fingerprint, figures, committed }: Outcome): RunResult {
   return {
     isBroken: violations.length > 0,
     fingerprint,
@@ -66,28 +66,28 @@ function ranOf({ violations, fingerprint, figures, committed }: Outcome): Ran {
   };
 }
 
-function toldOf(told: string, outcome: Outcome): Told {
+function tracedResultOf(told: string, outcome: Outcome): TracedResult {
   const broken = outcome.violations.map(({ law, how }) => `✗ ${law}: ${how}`);
-  return { ...ranOf(outcome), told, lines: [...outcome.lines, ...broken] };
+  return { ...resultOf(outcome), told, lines: [...outcome.lines, ...broken] };
 }
 
-export const CORES: Simulated = {
+export const CORES: Simulator = {
   faults: cores.FAULTS,
-  run: (seed, wanted) => Promise.resolve(ranOf(runCores(planOfCores(seed, wanted), make))),
+  run: (seed, wanted) => Promise.resolve(resultOf(runCores(planOfCores(seed, wanted), make))),
   told: (seed, wanted) => {
     const plan = planOfCores(seed, wanted);
-    return Promise.resolve(toldOf(toldCores(plan), runCores(plan, make, true)));
+    return Promise.resolve(tracedResultOf(toldCores(plan), runCores(plan, make, true)));
   },
   shrunk: async (seed, wanted, lines) =>
     toldStory(await shrinkCores(planOfCores(seed, wanted), make), toldCores, lines),
 };
 
-export const WHOLE_NODES: Simulated = {
+export const WHOLE_NODES: Simulator = {
   faults: wholeNodes.FAULTS,
-  run: async (seed, wanted) => ranOf(await runNodes(planOfNodes(seed, wanted))),
+  run: async (seed, wanted) => resultOf(await runNodes(planOfNodes(seed, wanted))),
   told: async (seed, wanted) => {
     const plan = planOfNodes(seed, wanted);
-    return toldOf(wholeNodes.told(plan), await runNodes(plan, {}, true));
+    return tracedResultOf(wholeNodes.told(plan), await runNodes(plan, {}, true));
   },
   shrunk: async (seed, wanted, lines) =>
     toldStory(await shrinkNodes(planOfNodes(seed, wanted)), wholeNodes.told, lines),

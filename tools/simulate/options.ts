@@ -1,4 +1,4 @@
-/** What can be asked of the simulator: its options, their meaning, and how a run is asked for once more. */
+/** Parses the simulator's options, and formats the command that repeats a run. */
 import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { VOTERS_MAX } from '../../src/protocols/raft/core/configuration.ts';
@@ -6,11 +6,11 @@ import {
   CONSENSUS_CHOICES,
   type ConsensusChoice,
 } from '../../test/support/simulation/plan-in-common.ts';
-import { CORES, type Simulated, type Wanted, WHOLE_NODES } from './kinds.ts';
+import { CORES, type Simulator, type Wanted, WHOLE_NODES } from './kinds.ts';
 
 export const KINDS = { whole: WHOLE_NODES, core: CORES } as const satisfies Record<
   string,
-  Simulated
+  Simulator
 >;
 
 export type Kind = keyof typeof KINDS;
@@ -18,13 +18,13 @@ export type Kind = keyof typeof KINDS;
 interface Tier {
   readonly whole: number;
   readonly core: number;
-  /** So many more, others every time. */
+  /** The number of additional seeds, from a random start. */
   readonly fresh: number;
-  /** Length of a run, where that is not left to the plan. */
+  /** The length of a run of whole nodes. By default the seed determines it. */
   readonly minutes?: number;
 }
 
-/** Seeds of whole nodes and of cores: of a moment, of a build, of a night. */
+/** The number of seeds in each tier, for whole nodes and for cores. */
 const TIERS = {
   quick: { whole: 50, core: 500, fresh: 0 },
   // A build has a minute or two for each kind. Many short runs find more than few long ones.
@@ -32,15 +32,14 @@ const TIERS = {
   night: { whole: 50_000, core: 500_000, fresh: 0 },
 } as const satisfies Record<string, Tier>;
 
-/** What shall be simulated. */
-export interface Asked {
+export interface Simulation {
   readonly kind: Kind;
   readonly wanted: Wanted;
-  /** One seed, told as a story, instead of many. */
+  /** If set, only this seed runs, and its events are printed. */
   readonly seed: number | undefined;
   readonly from: number;
   readonly seeds: number;
-  /** So many more, from a number that is drawn. */
+  /** The number of additional seeds, from a random start. */
   readonly fresh: number;
   readonly processes: number;
   readonly story: number;
@@ -69,12 +68,12 @@ Examples:
   npm run simulate -- --nodes core --seeds 2000
 
 Faults of whole nodes:
-${listed(WHOLE_NODES.faults)}
+${wrapNames(WHOLE_NODES.faults)}
 Faults of cores:
-${listed(CORES.faults)}`;
+${wrapNames(CORES.faults)}`;
 
-/** @throws CommanderError where the words mean nothing, or ask for help; what is to be said has been said */
-export function read(words: readonly string[], say?: (text: string) => void): Asked {
+/** Parses the arguments. Throws CommanderError after printing the help or a usage error. */
+export function parseOptions(words: readonly string[], say?: (text: string) => void): Simulation {
   const command = program().exitOverride();
   if (say !== undefined) command.configureOutput({ writeOut: say, writeErr: say });
   const options = command.parse(words, { from: 'user' }).opts<Options>();
@@ -96,7 +95,10 @@ export function read(words: readonly string[], say?: (text: string) => void): As
 }
 
 /** The command that runs this seed again, as it was run. */
-export function again({ kind, wanted }: Pick<Asked, 'kind' | 'wanted'>, seed: number): string {
+export function repeatCommand(
+  { kind, wanted }: Pick<Simulation, 'kind' | 'wanted'>,
+  seed: number,
+): string {
   const { nodes, voters, consensus, milliseconds, faults } = wanted;
   const said: readonly (readonly [option: string, value: string | number | undefined])[] = [
     ['seed', seed],
@@ -113,42 +115,50 @@ export function again({ kind, wanted }: Pick<Asked, 'kind' | 'wanted'>, seed: nu
 function program(): Command {
   return new Command('simulate')
     .description(
-      'Simulates clusters under seeded faults in virtual time, and says whether every law held.',
+      'Simulates clusters under seeded faults in virtual time, and checks their invariants (laws).',
     )
     .addOption(
-      new Option('--seed <s>', 'one seed, told as a story')
+      new Option('--seed <s>', 'run one seed and print its events')
         .argParser(whole)
         .conflicts(['from', 'seeds', 'fresh', 'tier', 'processes']),
     )
     .option(
       '--nodes <n>',
-      `so many whole nodes, 1 to ${VOTERS_MAX}; or whole: as drawn; or core: only the cores of a Raft group`,
+      `the number of nodes, 1 to ${VOTERS_MAX}; whole: chosen by the seed; core: only the cores of a Raft group`,
       nodes,
       'whole',
     )
-    .option('--voters <n>', 'voters at the beginning (drawn per seed)', upToVotersMax)
+    .option('--voters <n>', 'initial voters (default: chosen by the seed)', upToVotersMax)
     .addOption(
       new Option(
         '--consensus <mode>',
-        'CONSENSUS_MODE; mixed: drawn at every start of a node',
+        'CONSENSUS_MODE; mixed: chosen at random at every start of a node',
       ).choices(CONSENSUS_CHOICES),
     )
-    .option('--minutes <m>', 'simulated minutes with faults, before all must get well', positive)
+    .option(
+      '--minutes <m>',
+      'simulated minutes with faults, before the cluster must recover',
+      positive,
+    )
     .option(
       '--faults <list>',
-      'all: of every kind, drawn per seed; or names separated by commas, which all take part',
+      'comma-separated faults to inject; all: the seed chooses among all kinds',
       names,
     )
     .addOption(
       new Option('--tier <name>', 'how many seeds').choices(Object.keys(TIERS)).default('quick'),
     )
     .option('--from <seed>', 'the first seed', whole, 1)
-    .option('--seeds <n>', 'how many seeds, whatever the tier says', positiveWhole)
-    .option('--fresh <n>', 'so many more seeds that nobody ran before', whole)
-    .option('--processes <n>', 'so many at once (one for each processor)', positiveWhole)
-    .option('--story <lines>', 'lines of the story at most', whole, 200)
+    .option('--seeds <n>', 'the number of seeds; overrides the tier', positiveWhole)
+    .option('--fresh <n>', 'additional seeds from a random start', whole)
+    .option(
+      '--processes <n>',
+      'parallel processes (default: one for each processor)',
+      positiveWhole,
+    )
+    .option('--story <lines>', 'maximum lines of events to print', whole, 200)
     .addHelpText('after', EXAMPLES)
-    .showHelpAfterError('(--help shows what there is)');
+    .showHelpAfterError('(--help lists the options)');
 }
 
 function wantedOf(options: Options, usual: number | undefined): Wanted {
@@ -204,8 +214,8 @@ function names(text: string): readonly string[] {
   throw new InvalidArgumentError('Names separated by commas are wanted, or all.');
 }
 
-/** Names, as many to a line as fit. */
-function listed(words: readonly string[]): string {
+/** Wraps names into indented lines for the help text. */
+function wrapNames(words: readonly string[]): string {
   return words
     .reduce<readonly string[]>((lines, word) => {
       const last = lines.at(-1);

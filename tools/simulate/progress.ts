@@ -1,12 +1,10 @@
-/** How far the seeds are: a bar for who sits in front of it, a line now and then for who reads it later. */
+/** Shows a progress bar on a terminal, and otherwise prints a line every 20 seconds. */
 import { performance } from 'node:perf_hooks';
 import { Presets, SingleBar } from 'cli-progress';
 import { figure } from '../table.ts';
 
-/** The bar moves so often. */
-const SHOWN_EVERY_MS = 100;
-/** A line is written so often. */
-const TOLD_EVERY_MS = 20_000;
+const BAR_INTERVAL_MS = 100;
+const LINE_INTERVAL_MS = 20_000;
 
 export class Progress {
   readonly #total: number;
@@ -32,7 +30,8 @@ export class Progress {
   step(): void {
     this.#done += 1;
     const now = performance.now();
-    if (now - this.#shownAt < (this.#bar === undefined ? TOLD_EVERY_MS : SHOWN_EVERY_MS)) return;
+    if (now - this.#shownAt < (this.#bar === undefined ? LINE_INTERVAL_MS : BAR_INTERVAL_MS))
+      return;
     this.#shownAt = now;
     const rate = figure((this.#done / (now - this.#started)) * 1000);
     if (this.#bar === undefined)

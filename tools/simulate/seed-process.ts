@@ -1,18 +1,18 @@
-/** A process that runs one seed after another, as it is told, and tells what came of each. */
-import type { FromCrew, ToCrew } from './crew.ts';
+/** A process of the pool. It runs each seed that the parent sends, and returns the result. */
+import type { SeedResponse, SeedRequest } from './crew.ts';
 import { KINDS } from './options.ts';
 
 let seed = 0;
 
 process.on('disconnect', () => process.exit());
-// What no promise of a node waits for is a fault of the node, of the seed that runs.
+// An unhandled rejection fails the current seed.
 process.on('unhandledRejection', (error) => {
-  console.error(`seed ${seed}: nobody waits for`, error);
+  console.error(`seed ${seed}: unhandled rejection:`, error);
   process.exit(1);
 });
-process.on('message', (task: ToCrew) => {
+process.on('message', (task: SeedRequest) => {
   ({ seed } = task);
   void KINDS[task.kind].run(seed, task.wanted).then((ran) => {
-    process.send?.({ seed, ran } satisfies FromCrew);
+    process.send?.({ seed, ran } satisfies SeedResponse);
   });
 });

@@ -1,20 +1,20 @@
-/** What must hold after a quiet run of a fleet. */
+/** The checks at the end of a soak test. */
 import type { Client, LogEntry } from '../../src/client/client.ts';
 import type { Claim } from '../demo/summary.ts';
 import type { Sample, Samples } from './samples.ts';
 
-/** Node's heap grows for some minutes until its collector has found its pace. */
+/** The fraction of samples that is skipped as warm-up, because the heap grows for the first minutes. */
 const SETTLED = 0.25;
-/** Memory that comes and goes between two collections, as a share of the whole. */
+/** The relative growth of memory that is tolerated as noise from garbage collection. */
 const TOLERANCE = 0.15;
 const PAGE = 1000;
 
 interface Run {
   readonly feeder: Client;
   readonly samples: Samples;
-  /** The first entry in which nothing may have happened. */
+  /** The first log index to check for suspected or dead machines. */
   readonly from: number;
-  /** Workers that still run. */
+  /** The number of workers that still run. */
   readonly running: number;
 }
 
@@ -44,7 +44,7 @@ export async function fleetClaims(run: Run): Promise<readonly Claim[]> {
   ];
 }
 
-/** The median of a half of the settled time, so that one sample beside a collection decides nothing. */
+/** Returns the median memory in each half of the run after the warm-up. Medians ignore spikes between collections. */
 function memoryOfHalves(all: readonly Sample[]): readonly number[] {
   const settled = all.slice(Math.floor(all.length * SETTLED));
   const middle = Math.ceil(settled.length / 2);
@@ -72,7 +72,7 @@ function memoryClaim(all: readonly Sample[]): Claim {
   };
 }
 
-/** Of all nodes together, as a mean of one node. */
+/** Returns the median over time of the mean memory per node. */
 function medianMemory(samples: readonly Sample[]): number {
   const means = samples
     .map(({ memory }) => memory.reduce((sum, each) => sum + each, 0) / memory.length)

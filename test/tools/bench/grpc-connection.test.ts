@@ -6,7 +6,7 @@ import { GrpcConnection } from '../../../tools/bench/load/grpc-connection.ts';
 
 const PATH = '/store.KV/Put';
 
-/** Answers a whole message of a call, as gRPC frames it; undefined: the call fails. */
+/** Returns the response to a gRPC message, or undefined to fail the call. */
 type Answering = (message: Buffer, path: string) => Buffer | undefined;
 
 function framed(message: Buffer): Buffer {
@@ -41,7 +41,7 @@ async function served(answering: Answering): Promise<{ url: string; server: Http
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, server };
 }
 
-/** Calls with all these messages at once. @returns the answers, by their place */
+/** Sends all messages concurrently, and returns the responses in the same order. */
 async function called(
   url: string,
   messages: readonly Buffer[],
@@ -62,20 +62,20 @@ async function called(
   return messages.map((_, ref) => answers.get(ref));
 }
 
-test('every call is answered with its own message, however many are under way', async () => {
+test('each concurrent call gets its own response', async () => {
   const { url } = await served((message, path) => Buffer.from(`${path} ${String(message)}`));
   const messages = Array.from({ length: 300 }, (_, at) => Buffer.from(`call ${at}`));
   const answers = await called(url, messages);
   expect(answers.map(String)).toEqual(messages.map((_, at) => `${PATH} call ${at}`));
 });
 
-test('a call that fails is told from one that succeeds', async () => {
+test('a failed call is distinguished from a successful one', async () => {
   const { url } = await served((message) => (String(message) === 'bad' ? undefined : message));
   const answers = await called(url, [Buffer.from('good'), Buffer.from('bad')]);
   expect(answers.map((one) => one?.toString())).toEqual(['good', undefined]);
 });
 
-test('more than the window of the server waits for it to be widened', async () => {
+test('data beyond the send window waits for a window update', async () => {
   const { url } = await served((message) => Buffer.from(String(message.length)));
   const messages = Array.from({ length: 40 }, () => Buffer.alloc(8_000, 'x'));
   const answers = await called(url, messages);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Histogram } from '../../../tools/bench/harness/histogram.ts';
 import { series } from '../../../tools/bench/harness/series.ts';
 
-test('a latency is known to two percent, from a microsecond to a minute', () => {
+test('a latency is accurate to two percent, from a microsecond to a minute', () => {
   always(
     property(double({ min: 0.01, max: 60_000, noNaN: true }), (milliseconds) => {
       const histogram = new Histogram();
@@ -16,7 +16,7 @@ test('a latency is known to two percent, from a microsecond to a minute', () => 
   );
 });
 
-test('quantiles of many values lie where a sorted list has them', () => {
+test('quantiles match those of a sorted list', () => {
   const histogram = new Histogram();
   for (let at = 1; at <= 1000; at++) histogram.record(at / 10);
   expect(histogram.quantile(0.5)).toBeCloseTo(50, -0.3);

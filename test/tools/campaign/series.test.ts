@@ -7,7 +7,7 @@ import { progressOn } from '../../../tools/campaign/progress.ts';
 import { Series } from '../../../tools/campaign/series.ts';
 import { until } from '../../support/condition.ts';
 
-test('a series says every moment what each node costs, and that one does not run', async () => {
+test('a series records the resource use of each node, and null for a stopped node', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-series-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const file = join(folder, 'series.ndjson');
@@ -35,7 +35,7 @@ test('a series says every moment what each node costs, and that one does not run
     });
 });
 
-test('where there is no terminal, progress is a line for every phase, and one now and then', async () => {
+test('without a terminal, progress is printed at each phase and periodically', async () => {
   const stream = new PassThrough();
   const progress = progressOn(stream, 90_000, 20);
   let said = '';
@@ -46,6 +46,6 @@ test('where there is no terminal, progress is a line for every phase, and one no
   await until('it is said again', () => said.split('\n').length > 3);
   progress.stop();
   const [first, second] = said.split('\n');
-  expect(first).toMatch(/^\d+ s, trouble for 90: trouble; 0 answers, 0 open, 0 faults$/);
-  expect(second).toMatch(/^\d+ s, trouble for 90: trouble; 1 234 answers, 5 open, 1 faults$/);
+  expect(first).toMatch(/^\d+ s \(faults for 90 s\): trouble; 0 answers, 0 open, 0 faults$/);
+  expect(second).toMatch(/^\d+ s \(faults for 90 s\): trouble; 1 234 answers, 5 open, 1 faults$/);
 });

@@ -21,7 +21,7 @@ function task(about: Partial<Task>): Task {
   };
 }
 
-test('shares go to the GPU that is broken into, so that whole ones stay whole', () => {
+test('shares go to a partly used GPU, so that the others stay free', () => {
   const [worker] = new Fleet([NODE], QOS).workers;
   expect(worker?.take(task({ name: 'a', gpuMilli: 400 }))).toBe(true);
   expect(worker?.take(task({ name: 'b', gpuMilli: 500 }))).toBe(true);
@@ -30,7 +30,7 @@ test('shares go to the GPU that is broken into, so that whole ones stay whole', 
   expect(worker?.filter(1).gpu).toEqual({ model: 'T4', count: 1, milli: 800 });
 });
 
-test('what a task held is free again when it is given back', () => {
+test('releasing a task frees its resources', () => {
   const [worker] = new Fleet([NODE], QOS).workers;
   const before = worker?.filter(1);
   worker?.take(task({ gpus: 2 }));
@@ -47,7 +47,7 @@ test('a task that names a model nobody has, or is larger than any machine, can n
   expect(fleet.couldRun(task({ memoryMib: 4097 }))).toBe(false);
 });
 
-test('arrivals keep their order, end within the whole, and idle stretches are cut', () => {
+test('arrivals keep their order, end within the demo, and idle stretches are cut', () => {
   const created = [0, 10, 20, 30, 1_000_000, 1_000_010];
   const paced = arrivals(
     created.map((createdAt) => task({ createdAt })),

@@ -35,7 +35,7 @@ function broken(changes: Partial<Outcome>): readonly string[] {
   return claims.filter(({ holds }) => !holds).map(({ claim }) => claim);
 }
 
-test('every claim holds where everything is as it should be', () => {
+test('all checks pass for a correct run', () => {
   expect(broken({})).toEqual([]);
 });
 

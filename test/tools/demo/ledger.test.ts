@@ -48,12 +48,12 @@ test('an acknowledged command whose outcome differs in the log is lost', async (
   ]);
 });
 
-test('the entry of a retry under the same key is not taken for the one that was promised', async () => {
+test('the entry of a retry under the same key is not mistaken for the acknowledged entry', async () => {
   const retry: LoggedEntry = { ...STARTED, index: 12, outcome: 'replayed', facts: [] };
   expect((await promised().audit(log(STARTED, retry))).lost).toBe(0);
 });
 
-test('a refusal with an index is a promise too, and is compared by its code', async () => {
+test('a refusal with an index is recorded too, and is compared by its code', async () => {
   const ledger = new Ledger();
   const body = { code: 'stale-token', index: 4 };
   ledger.acknowledged({ key: 'k2', type: 'fail_work' }, { isRefused: true, body });

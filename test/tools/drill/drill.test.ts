@@ -1,16 +1,16 @@
-/** Drills keep up with the source: every mutation still fits, and no known bug is forgotten. */
+/** Checks that the mutations match the source and cover the known bugs. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BUGS } from '../../../tools/drill/bugs.ts';
-import { type Catcher, recorded } from '../../../tools/drill/catchers.ts';
+import { type Catcher, readCatchers } from '../../../tools/drill/catchers.ts';
 import { isOfCore } from '../../../tools/drill/mutation.ts';
 import { MUTATIONS } from '../../../tools/drill/mutations.ts';
-import { chosenBy } from '../../../tools/drill/options.ts';
+import { selectMutations } from '../../../tools/drill/options.ts';
 
 const PROJECT = join(import.meta.dirname, '../../..');
 
-test('every mutation still finds its one place in the source', () => {
+test('every patch matches exactly once in the source', () => {
   const lost = MUTATIONS.flatMap(({ name, patches }) =>
     patches
       .filter(
@@ -22,19 +22,19 @@ test('every mutation still finds its one place in the source', () => {
   expect(lost).toEqual([]);
 });
 
-test('every mutation has a name of its own and says what goes wrong', () => {
+test('every mutation has a unique name and a description', () => {
   expect(new Set(MUTATIONS.map(({ name }) => name)).size).toBe(MUTATIONS.length);
   expect(MUTATIONS.filter(({ why }) => !why.endsWith('.'))).toEqual([]);
 });
 
-test('every bug has a number of its own, a sentence and a source', () => {
+test('every bug has a unique number, a description and a source', () => {
   const numbers = BUGS.map(({ number }) => number);
   expect(numbers).toEqual([...new Set(numbers)].sort());
   expect(numbers.filter((number) => !/^B\d\d$/.test(number))).toEqual([]);
   expect(BUGS.filter(({ what, source }) => !what.endsWith('.') || source === '')).toEqual([]);
 });
 
-test('every bug is made by a mutation, or looked for by a test, or cannot be here, and only one of these', () => {
+test('every bug has exactly one of: a mutation, tests, or a reason why it cannot occur', () => {
   const made = new Set(MUTATIONS.flatMap(({ bugs }) => bugs));
   const ways = BUGS.map(({ number, tests, absent }) => ({
     number,
@@ -43,18 +43,18 @@ test('every bug is made by a mutation, or looked for by a test, or cannot be her
   expect(ways.filter((bug) => bug.ways !== 1)).toEqual([]);
 });
 
-test('mutations name bugs that are listed, and test files are named that are there', () => {
+test('all referenced bugs and test files exist', () => {
   const listed = new Set(BUGS.map(({ number }) => number));
   const bugs = MUTATIONS.flatMap((mutation) => mutation.bugs);
   expect(bugs.filter((number) => !listed.has(number))).toEqual([]);
   const tests = [...MUTATIONS, ...BUGS].flatMap((one) => one.tests ?? []);
   expect(tests.filter((file) => !existsSync(join(PROJECT, file)))).toEqual([]);
-  // Scenarios and seeds of cores judge the core; files that are named there would not be run.
+  // The drill ignores `tests` for mutations of the Raft core.
   expect(MUTATIONS.filter((one) => isOfCore(one) && one.tests !== undefined)).toEqual([]);
 });
 
-test('what noticed each mutation is on record, for builds, and is still there', () => {
-  const catchers = recorded();
+test('every mutation that is not excused has a recorded catcher that exists', () => {
+  const catchers = readCatchers();
   const names = MUTATIONS.map(({ name }) => name);
   expect([...catchers.keys()].filter((name) => !names.includes(name))).toEqual([]);
   const unknown = MUTATIONS.filter(({ excused }) => excused === undefined);
@@ -63,11 +63,13 @@ test('what noticed each mutation is on record, for builds, and is still there', 
 });
 
 test('--every takes every nth of the mutations that the other options choose', () => {
-  expect(chosenBy({ from: 2, to: 8, every: 3 })).toEqual([1, 4, 7].map((at) => MUTATIONS[at]));
+  expect(selectMutations({ from: 2, to: 8, every: 3 })).toEqual(
+    [1, 4, 7].map((at) => MUTATIONS[at]),
+  );
   const votes = MUTATIONS.filter(({ name }) => name.includes('vote'));
   const selection = { from: 1, to: MUTATIONS.length, only: 'vote' };
-  expect(chosenBy({ ...selection, every: 1 })).toEqual(votes);
-  expect(chosenBy({ ...selection, every: 2 }).slice(0, 2)).toEqual([votes[0], votes[2]]);
+  expect(selectMutations({ ...selection, every: 1 })).toEqual(votes);
+  expect(selectMutations({ ...selection, every: 2 }).slice(0, 2)).toEqual([votes[0], votes[2]]);
 });
 
 function isThere(catcher: Catcher): boolean {

@@ -27,7 +27,7 @@ export const GRPC: Side = {
   connections: 1,
   spread: 'leader',
 };
-/** Go serves many connections with many threads. */
+/** Several connections let etcd use several threads. */
 const GRPC_OF_MANY: Side = { ...GRPC, connections: 16 };
 
 const READ: Side = {

@@ -1,4 +1,4 @@
-/** How fast gossip finds deaths: real processes beside Serf's, and simulated fleets for what takes too long or too many. */
+/** Measures how fast gossip detects failures: with real processes against Serf, and in simulation for large or long runs. */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as pause } from 'node:timers/promises';
 import { SimulatedFleet } from '../../../test/support/protocols/simulated-fleet.ts';
@@ -9,7 +9,7 @@ import type { Figure, Report } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
 
 const IDLE_SECONDS = 10;
-/** The time for the news of the start to die down, and the time over which real traffic is counted. */
+/** How long to wait for the join messages to stop, and how long to count traffic afterwards. */
 const SETTLE_SECONDS = 4;
 const COUNT_SECONDS = 3;
 /**

@@ -1,4 +1,4 @@
-/** Judges a rough night: what became of each result that a job finished. Times are in ms since the epoch. */
+/** Audits the outcome of every result that a job of `rough-night` produced. Times are in ms since the epoch. */
 
 /**
  * A job that finishes this close to the SIGKILL of its worker may lose its result: the worker has not stored it yet, or

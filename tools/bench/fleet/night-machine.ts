@@ -60,7 +60,7 @@ export class Machine {
     return readFileSync(this.#worker.outputFile, 'utf8');
   }
 
-  /** Lets nothing pass while `during` runs, and tells neither end. */
+  /** Holds all traffic while `during` runs, without closing the connections. */
   async cut(during: () => Promise<unknown>, links = this.#links.length): Promise<void> {
     for (const link of this.#links.slice(0, links)) {
       link.set('there', HELD);

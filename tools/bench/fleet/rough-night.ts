@@ -64,7 +64,7 @@ class Night {
     this.#begunAt = performance.now();
     const progress = setInterval(() => this.#sayProgress(), PROGRESS_MS);
     this.#closed.signal.addEventListener('abort', () => clearInterval(progress));
-    await this.#suffer();
+    await this.#runWithFaults();
     this.#settings.say('the faults are over; the remaining items finish');
     await this.#finish();
     const evidence = await this.#stopAndCollect();
@@ -106,14 +106,14 @@ class Night {
       await until(`${name} registers`, () => this.#client.nodes.get(name));
   }
 
-  /** Each source of chance has a generator of its own, so that the seed decides regardless of timing. */
-  async #suffer(): Promise<void> {
+  /** Runs the load and the faults. Each loop has its own random generator, so that timing does not affect its choices. */
+  async #runWithFaults(): Promise<void> {
     const seeds = seeded(this.#settings.seed);
     const fork = (): Random => seeded(seeds() * 2 ** 32);
     await Promise.all([
       this.#addItems(fork()),
       this.#killLeaders(fork()),
-      ...this.#machines.map((machine, at) => this.#harm(machine, at, fork())),
+      ...this.#machines.map((machine, at) => this.#injectFaults(machine, at, fork())),
     ]);
   }
 
@@ -149,7 +149,7 @@ class Night {
   }
 
   /** A machine suffers the kinds of faults in turn. A fault that has begun is not shortened by the end of the night. */
-  async #harm(machine: Machine, at: number, random: Random): Promise<void> {
+  async #injectFaults(machine: Machine, at: number, random: Random): Promise<void> {
     const kinds = Object.entries(FAULTS);
     const wait = waitingBy(random, this.#closed.signal);
     let calm = between(random, 5, 50);

@@ -30,7 +30,7 @@ const CONSENSUS = { mode: 'raft', leaseMs: 30_000, fallbackAfterMs: 10_000 } as 
 const MEMORY_BYTES = 2 ** 30;
 /** The time that the process of a node takes to load. */
 const LOAD_MS = 1_000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 const ignore = (): void => undefined;
 
@@ -116,7 +116,7 @@ export class SimulatedService implements Service {
       const [id, ...others] = new Set(this.#nodes.map(({ running }) => running?.main.leader));
       const leader = this.#nodes.find((node) => node.id === id && others.length === 0);
       if (leader !== undefined) return leader;
-      await pause(this.environment.clock, LOOK_MS);
+      await pause(this.environment.clock, POLL_MS);
     }
     throw new Error(`a node failed: ${this.faults.join('; ')}`);
   }

@@ -1,5 +1,5 @@
 /**
- * What a fleet of workers goes through, on real nodes or on simulated ones.
+ * Runs a fleet of workers through these phases, on real or simulated nodes:
  *
  * ```
  *  no workers ─▶ all connect ─▶ idle ─▶ half are busy ─▶ leader killed ─▶ all nodes killed ─▶ every item completes
@@ -12,10 +12,10 @@ import { pause } from '../../../src/client/connection/deadlines.ts';
 import type { Environment } from '../../../src/client/connection/environment.ts';
 import { Workforce } from './workforce.ts';
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 const PROGRESS_MS = 1_000;
 const WAIT_MS_MAX = 120_000;
-/** The time for the work of a phase change to end. */
+/** How long to wait between phases, so that one phase's work is not measured in the next. */
 const SETTLE_MS = 2_000;
 
 export interface Service {
@@ -48,7 +48,7 @@ export interface Phase {
 export interface Recovery {
   /** From the kill until every worker has a new websocket. */
   readonly reconnectedMs: number;
-  /** The longest time from add to start, among the items added until `SETTLE_MS` after that. */
+  /** The longest time from add to start, among the items added from the kill until `SETTLE_MS` after all reconnected. */
   readonly longestWaitMs: number;
 }
 
@@ -136,11 +136,11 @@ export class WorkerTrial {
   async #finish(): Promise<readonly string[]> {
     const workforce = this.#workforce;
     this.#plan.say('all items complete');
-    workforce.hurry();
+    workforce.finishAll();
     await this.#until('all items are completed', () => workforce.unfinished === 0);
     const missing = workforce.added - (await workforce.completedInService());
     return [
-      ...new Set(workforce.troubles),
+      ...new Set(workforce.errors),
       ...(workforce.startedTwice > 0 ? [`${workforce.startedTwice} items ran twice`] : []),
       ...(missing === 0 ? [] : [`${missing} completions are not in the service`]),
     ];
@@ -148,11 +148,11 @@ export class WorkerTrial {
 
   async #untilConnected(cause: () => unknown): Promise<number> {
     const [began, workforce] = [this.#now, this.#workforce];
-    let told = began;
+    let reportedAt = began;
     const isAll = (): boolean => {
       const connected = workforce.connectedSince(began);
-      if (this.#now - told >= PROGRESS_MS) {
-        told = this.#now;
+      if (this.#now - reportedAt >= PROGRESS_MS) {
+        reportedAt = this.#now;
         this.#plan.say(`  ${connected} of ${workforce.size} workers are connected`);
       }
       return connected === workforce.size;
@@ -173,7 +173,7 @@ export class WorkerTrial {
     const deadline = this.#now + WAIT_MS_MAX;
     while (!isMet()) {
       if (this.#now > deadline) throw new Error(`waited two minutes until ${what}`);
-      await this.#pause(LOOK_MS);
+      await this.#pause(POLL_MS);
     }
     return this.#now;
   }

@@ -21,7 +21,7 @@ interface Item {
 export class Workforce {
   readonly size: number;
   /** Errors of workers and of the producer, and leases that were lost. */
-  readonly troubles: string[] = [];
+  readonly errors: string[] = [];
   readonly #connect: () => Client;
   readonly #clock: Clock;
   readonly #producer: Client;
@@ -31,7 +31,7 @@ export class Workforce {
   readonly #running = new Set<() => void>();
   readonly #stops: (() => Promise<void>)[] = [];
   #cancelAdd = (): void => undefined;
-  #isHurried = false;
+  #isFinishing = false;
 
   constructor(
     size: number,
@@ -76,15 +76,15 @@ export class Workforce {
   }
 
   start(): void {
-    for (let place = 0; place < this.size; place++) {
+    for (let position = 0; position < this.size; position++) {
       const stop = new AbortController();
       const ended = this.#connect()
         .work({}, ({ work_id }) => this.#handle(work_id), {
-          node_id: `worker-${place}`,
+          node_id: `worker-${position}`,
           signal: stop.signal,
-          onEvent: (event) => this.#record(place, event),
+          onEvent: (event) => this.#record(position, event),
         })
-        .catch((error: unknown) => this.#complain(error));
+        .catch((error: unknown) => this.#recordError(error));
       this.#stops.push(() => {
         stop.abort();
         return ended;
@@ -106,16 +106,18 @@ export class Workforce {
     const add = (): void => {
       const due = first + ((this.#clock.monotonic() - began) / 1000) * this.itemsPerSecond;
       while (this.added < due)
-        this.#producer.work.add(this.#newItem(1)).catch((error: unknown) => this.#complain(error));
+        this.#producer.work
+          .add(this.#newItem(1))
+          .catch((error: unknown) => this.#recordError(error));
       this.#cancelAdd = this.#clock.after(1000 / this.itemsPerSecond, add);
     };
     add();
   }
 
   /** Stops the producer, and lets every handler return at once. */
-  hurry(): void {
+  finishAll(): void {
     this.#cancelAdd();
-    this.#isHurried = true;
+    this.#isFinishing = true;
     for (const finish of this.#running) finish();
   }
 
@@ -126,7 +128,7 @@ export class Workforce {
   }
 
   async stop(): Promise<void> {
-    this.hurry();
+    this.finishAll();
     await Promise.all(this.#stops.map((stop) => stop()));
   }
 
@@ -147,20 +149,20 @@ export class Workforce {
         this.#running.delete(finish);
         resolve();
       };
-      const cancel = this.#clock.after(this.#isHurried ? 0 : item.runMs, finish);
+      const cancel = this.#clock.after(this.#isFinishing ? 0 : item.runMs, finish);
       this.#running.add(finish);
     });
   }
 
-  #record(place: number, event: WorkEvent): void {
+  #record(position: number, event: WorkEvent): void {
     const { kind, work_id, detail } = event;
-    if (isWebsocketOpened(event)) this.#connectedAt[place] = this.#clock.monotonic();
+    if (isWebsocketOpened(event)) this.#connectedAt[position] = this.#clock.monotonic();
     if (kind === 'completed') this.#items[Number(work_id)]!.isCompleted = true;
-    if (kind === 'lost') this.#complain(`a lease was lost: ${detail}`);
+    if (kind === 'lost') this.#recordError(`a lease was lost: ${detail}`);
   }
 
-  #complain(error: unknown): void {
-    this.troubles.push(String(error));
+  #recordError(error: unknown): void {
+    this.errors.push(String(error));
   }
 }
 

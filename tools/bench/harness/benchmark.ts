@@ -1,4 +1,4 @@
-/** What every benchmark is given, and what it is. */
+/** The interface and the settings of a benchmark. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,11 +10,11 @@ export interface Settings {
   readonly seconds: number;
   /** How many operations are in flight, where a benchmark lets that be chosen. */
   readonly inFlight: number | undefined;
-  /** The load, by its name in `workload.ts`; undefined: the benchmark's usual one. */
+  /** The name of a workload in `workload.ts`. Undefined selects the benchmark's default. */
   readonly command: string | undefined;
   /** Entries of prepared logs. */
   readonly entries: number;
-  /** Jobs that wait before workers begin: more than they complete in a round. */
+  /** The number of jobs added before the workers start. Must exceed what they complete in a round. */
   readonly jobs: number;
   /** Millions of cycles of the memory benchmark. */
   readonly millions: number;
@@ -29,11 +29,11 @@ export interface Settings {
   readonly against: string | undefined;
   /** The built `quorate` that is measured. */
   readonly program: string;
-  /** Where data directories are made: on the disk that is to be measured. */
+  /** The parent of the data directories. It selects the disk that is measured. */
   readonly directory: string;
   /** Where `past` keeps its log between runs. */
   readonly reuse?: string | undefined;
-  /** Leaves CPU profiles of the nodes here. */
+  /** The directory for CPU profiles of the nodes. */
   readonly profile: string | undefined;
   readonly force: boolean;
   readonly say: (line: string) => void;
@@ -48,7 +48,7 @@ export interface Benchmark {
   run(settings: Settings): Promise<Report>;
 }
 
-/** Runs `use` with a directory that is gone afterwards. */
+/** Runs `use` with a temporary directory, and removes the directory afterwards. */
 export async function withDirectory<Result>(
   { directory }: Pick<Settings, 'directory'>,
   use: (path: string) => Promise<Result>,

@@ -1,6 +1,6 @@
 /**
- * Programs of this folder as plain JavaScript, compiled once per run: what is measured in process must
- * run as a release does, without the names that a development loader attaches to every function.
+ * Compiles the benchmark programs to JavaScript, once per run. Measured code must run as in a release, without the
+ * overhead that tsx adds to name every function.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
@@ -15,11 +15,11 @@ let isCompiled = false;
 function compile(): void {
   const words = [COMPILER, '-p', join(ROOT, 'tools/tsconfig.json'), '--noCheck'];
   execFileSync(process.execPath, words, { stdio: 'inherit' });
-  // The source reads its version from there.
+  // The compiled code reads its version from package.json.
   copyFileSync(join(ROOT, 'package.json'), join(OUTPUT, 'package.json'));
 }
 
-/** @param program like `log/replay-run` @returns the file to run */
+/** Returns the path of the compiled file of a program such as `log/replay-run`. */
 export function compiled(program: string): string {
   if (!isCompiled) compile();
   isCompiled = true;

@@ -1,6 +1,6 @@
 /**
- * Latencies in log-linear buckets, as HdrHistogram (Gil Tene) has them: 64 buckets to each power of two
- * of microseconds, so any value is known to 1.6 %, in 16 KiB, whatever the number of values.
+ * A latency histogram with log-linear buckets, after Gil Tene's HdrHistogram. With 64 buckets for each power of two of
+ * microseconds, it is accurate to 1.6 % and takes a constant 16 KiB.
  */
 const SUB = 64;
 const POWERS = 32;
@@ -33,7 +33,7 @@ export class Histogram {
     return this.#total;
   }
 
-  /** @param share like 0.99 @returns milliseconds; NaN while nothing was recorded */
+  /** Returns a quantile such as 0.99 in milliseconds, or NaN if the histogram is empty. */
   quantile(share: number): number {
     let left = Math.max(1, Math.ceil(share * this.#total));
     for (const [bucket, count] of this.#counts.entries()) {

@@ -1,7 +1,4 @@
-/**
- * Whether anything else uses the machine. A figure taken beside a build says nothing, and a ratio less:
- * a round begins when the machine is quiet, and says how much others used while it ran.
- */
+/** Measures the CPU use of unrelated processes, which distorts results. A round starts only on an idle machine. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { busySeconds, cpuSeconds } from '../../../test/support/processes/process-figures.ts';
 
@@ -12,7 +9,7 @@ const WAIT_MS_MAX = 60_000;
 
 export class Busy extends Error {}
 
-/** CPU seconds used by processes other than this one and `own`, per second, since it was made. */
+/** Measures the share of a core used since `start` by all processes except this one and `own`. */
 export class OthersLoad {
   readonly #since = performance.now();
   readonly #busy = busySeconds();
@@ -39,14 +36,14 @@ async function ownSeconds(own: readonly number[]): Promise<number> {
   return each.reduce((sum, seconds) => sum + seconds, 0);
 }
 
-/** Waits for a quiet second. @throws Busy when there is none within a minute; never waits when forced */
+/** Waits until the machine is idle for a second, unless `force` is set. Throws Busy after a minute. */
 export async function quiet(force: boolean): Promise<void> {
   if (force) return;
   const until = performance.now() + WAIT_MS_MAX;
   for (let share = await othersNow(); share > OTHERS_MAX; share = await othersNow())
     if (performance.now() > until)
       throw new Busy(
-        `other processes use ${Math.round(share * 100)} % of a core; stop them, or say --force`,
+        `other processes use ${Math.round(share * 100)} % of a core; stop them, or pass --force`,
       );
 }
 

@@ -1,4 +1,4 @@
-/** What a benchmark says: figures with their goals, as a table for people and as JSON for programs. */
+/** The report of a benchmark, and its formatting as plain text and Markdown. */
 import type { MachineFacts } from '../../../test/support/processes/process-figures.ts';
 import { figure, markdownTable, plainTable, type TextTable } from '../../table.ts';
 import type { Series } from './series.ts';
@@ -7,21 +7,21 @@ export interface Figure {
   readonly label: string;
   readonly unit: string;
   readonly series: Series;
-  /** What the figure must reach, and what we are here for; a lower figure is better where `best` says so. */
+  /** `must` is the required value and `goal` the desired one. Higher is better unless `best` is 'low'. */
   readonly must?: number;
   readonly goal?: number;
   readonly best?: 'high' | 'low';
 }
 
 export interface Report {
-  /** Like P2. */
+  /** The short id of the benchmark, such as P2. */
   readonly number: string;
   readonly name: string;
   readonly title: string;
   readonly figures: readonly Figure[];
-  /** What limits the figure, how it was taken, and anything odd. */
+  /** Remarks on the method and the conditions of the run. */
   readonly notes: readonly string[];
-  /** Acknowledged operations that were not found again: any of these makes the rest worthless. */
+  /** Failed checks, such as a lost acknowledged write. Any failure invalidates the figures. */
   readonly failures: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Figures of repeated rounds: the median speaks, the spread says how far to trust it. */
+/** The median and the range of a figure over several rounds. */
 
 export interface Series {
   readonly rounds: readonly number[];
@@ -20,7 +20,7 @@ export function series(rounds: readonly number[]): Series {
   };
 }
 
-/** Round by round: machines drift, so figures are divided only by what was measured beside them. */
+/** Divides the figures round by round, because the speed of the machine drifts between rounds. */
 export function ratios(ours: readonly number[], theirs: readonly number[]): Series {
   return series(ours.map((value, round) => value / (theirs[round] ?? Number.NaN)));
 }

@@ -2,14 +2,14 @@
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { BULLMQ_QUEUE } from './bullmq-queue.ts';
-import { LoadCounter, ordersReceived } from './load.ts';
+import { LoadCounter, receiveOrders } from './load.ts';
 
-const counter = new LoadCounter(await ordersReceived());
+const counter = new LoadCounter(await receiveOrders());
 const { urls, inFlight: concurrency, workload } = counter.orders;
-/** Where nothing is logged in order, an answer has no index: any number says that there was one. */
+/** A placeholder for the log index, which Redis lacks. Any positive number marks a command as acknowledged. */
 const ANSWERED = 1;
 
-// Redis is killed in the end: nobody connects to it again.
+// Do not reconnect: Redis is killed at the end of the round.
 const connection = new Redis(urls[0]!, { maxRetriesPerRequest: null, retryStrategy: () => null });
 connection.on('error', () => undefined);
 connection.on('end', () => counter.end());
@@ -31,7 +31,7 @@ function add(): void {
     });
 }
 
-/** A job is done as soon as it is there, and counts when its completion is acknowledged. */
+/** The handler returns at once. A job counts when its completion is acknowledged. */
 function work(): void {
   const refs = new Map<string | undefined, number>();
   const worker = new Worker(

@@ -1,10 +1,10 @@
 /** Load through the exported client with its defaults: one worker with many slots, or many calls of `work.add` in flight. */
 import { WebSocket } from 'ws';
 import { connect, type WorkEvent } from '../../../src/client/client.ts';
-import { LoadCounter, ordersReceived } from './load.ts';
+import { LoadCounter, receiveOrders } from './load.ts';
 import { BENCH_QUEUE, jobNumber } from './workload.ts';
 
-const counter = new LoadCounter(await ordersReceived());
+const counter = new LoadCounter(await receiveOrders());
 const { urls, inFlight, workload } = counter.orders;
 const quorate = connect(urls);
 

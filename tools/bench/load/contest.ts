@@ -1,7 +1,4 @@
-/**
- * Ours against a peer, or several, in alternating rounds on the same disk: what each reaches, what it costs, and the ratio of
- * what was measured side by side.
- */
+/** Runs Quorate and its peers in alternating rounds on the same disk, and reports their figures and ratios. */
 import { figure } from '../../table.ts';
 import type { Benchmark, Settings } from '../harness/benchmark.ts';
 import { clusterRound, type ClusterRound, type Pressure, type Side } from './cluster-load.ts';
@@ -14,16 +11,16 @@ export interface Contest extends Pressure {
   readonly name: string;
   readonly title: string;
   readonly ours: Side;
-  /** Whoever we are compared with; the first is the one that counts. */
+  /** The peers, by label. */
   readonly theirs: Readonly<Record<string, Side>>;
-  /** What they are. @throws where one of them is not installed */
+  /** Returns the version of the peer. Throws if the peer is not installed. */
   readonly version: () => string;
   readonly compared: 'perSecond' | 'p50';
   readonly must: number;
   readonly goal: number;
 }
 
-/** What is compared of a round: operations a second, or how long one takes, ms. */
+/** Extracts the compared figure from a round: operations per second, or latency in ms. */
 const COMPARED: Readonly<Record<Contest['compared'], (round: ClusterRound) => number>> = {
   perSecond: ({ perSecond }) => perSecond,
   p50: ({ latencies }) => latencies.p50,
@@ -44,24 +41,24 @@ const COLUMNS: readonly (readonly [
   ['RSS of all nodes', 'MiB', (one) => one.rss],
 ];
 
-function figuresOf(who: string, rounds: readonly ClusterRound[]): Figure[] {
+function figuresOf(system: string, rounds: readonly ClusterRound[]): Figure[] {
   return COLUMNS.map(([label, unit, of]) => ({
-    label: `${who}, ${label}`,
+    label: `${system}, ${label}`,
     unit,
     series: series(rounds.map(of)),
   }));
 }
 
-/** Ours to theirs, and what it has to be of the one that counts. */
+/** Returns the ratio of Quorate's figure to a peer's, with its targets. */
 function ratioOf(
   { compared, must, goal }: Contest,
-  who: string,
+  system: string,
   rounds: readonly (readonly ClusterRound[])[],
 ): Figure {
   const [ours = [], theirs = []] = rounds.map((side) => side.map(COMPARED[compared]));
   const values: Series = ratios(ours, theirs);
   const best = compared === 'perSecond' ? 'high' : 'low';
-  return { label: `ratio to ${who}, ${compared}`, unit: '', series: values, must, goal, best };
+  return { label: `ratio to ${system}, ${compared}`, unit: '', series: values, must, goal, best };
 }
 
 function reportOf(contest: Contest, rounds: Readonly<Record<string, ClusterRound[]>>): Report {
@@ -75,23 +72,23 @@ function reportOf(contest: Contest, rounds: Readonly<Record<string, ClusterRound
     name,
     title,
     figures: [
-      ...Object.entries(theirs).map(([who, side]) => ratioOf(contest, who, [ours, side])),
-      ...Object.entries(rounds).flatMap(([who, side]) => figuresOf(who, side)),
+      ...Object.entries(theirs).map(([system, side]) => ratioOf(contest, system, [ours, side])),
+      ...Object.entries(rounds).flatMap(([system, side]) => figuresOf(system, side)),
     ],
     notes: [
       `${contest.version()}; ${inFlight} in flight; others used ${figure(others)} of a core`,
       contest.ours.before === undefined
         ? `${figure(acknowledged)} acknowledged commands were looked up after ${ours.length} kills of the leader`
-        : 'reads at all nodes alike',
+        : 'reads are spread over all nodes',
     ],
     failures: all.flatMap(({ failures }) => failures),
   };
 }
 
-/** With what was asked for instead of what is usual. */
-function askedOf(contest: Contest, { command, inFlight, against = '' }: Settings): Contest {
+/** Applies the command-line options to the defaults of a comparison. */
+function applyOptions(contest: Contest, { command, inFlight, against = '' }: Settings): Contest {
   const { ours } = contest;
-  const theirs = Object.entries(contest.theirs).filter(([who]) => who.includes(against));
+  const theirs = Object.entries(contest.theirs).filter(([system]) => system.includes(against));
   return {
     ...contest,
     inFlight: inFlight ?? contest.inFlight,
@@ -100,23 +97,23 @@ function askedOf(contest: Contest, { command, inFlight, against = '' }: Settings
   };
 }
 
-export function against(usual: Contest): Benchmark {
+export function against(defaults: Contest): Benchmark {
   return {
-    ...usual,
+    ...defaults,
     run: async (settings) => {
-      usual.version();
-      const contest = askedOf(usual, settings);
+      defaults.version();
+      const contest = applyOptions(defaults, settings);
       const rounds: Record<string, ClusterRound[]> = {};
       const failures: string[] = [];
       for (let at = 0; at < settings.rounds; at++)
         try {
-          // A round counts when all have been through it: figures are compared with what was beside them.
-          const all = await roundOf(contest, settings);
-          for (const [who, one] of all) (rounds[who] ??= []).push(one);
-          for (const [who, one] of all) settings.say(`round ${at + 1}: ${lineOf(who, one)}`);
-        } catch (fault) {
-          if (fault instanceof Busy) throw fault;
-          failures.push(`round ${at + 1} broke off: ${(fault as Error).message}`);
+          // Keep a round only if every system finished it, because ratios are computed round by round.
+          const all = await runRound(contest, settings);
+          for (const [system, one] of all) (rounds[system] ??= []).push(one);
+          for (const [system, one] of all) settings.say(`round ${at + 1}: ${lineOf(system, one)}`);
+        } catch (error) {
+          if (error instanceof Busy) throw error;
+          failures.push(`round ${at + 1} failed: ${(error as Error).message}`);
         }
       const report = reportOf(contest, rounds);
       return { ...report, failures: [...report.failures, ...failures] };
@@ -124,14 +121,14 @@ export function against(usual: Contest): Benchmark {
   };
 }
 
-/** Ours and all of theirs, one after the other. */
-async function roundOf(contest: Contest, settings: Settings) {
-  const all: (readonly [who: string, round: ClusterRound])[] = [];
-  for (const [who, side] of Object.entries({ Quorate: contest.ours, ...contest.theirs }))
-    all.push([who, await clusterRound(side, contest, settings)]);
+/** Runs one round of Quorate, and then one of each peer. */
+async function runRound(contest: Contest, settings: Settings) {
+  const all: (readonly [system: string, round: ClusterRound])[] = [];
+  for (const [system, side] of Object.entries({ Quorate: contest.ours, ...contest.theirs }))
+    all.push([system, await clusterRound(side, contest, settings)]);
   return all;
 }
 
-function lineOf(who: string, { perSecond, latencies: { p50, p99 } }: ClusterRound): string {
-  return `${who} ${figure(Math.round(perSecond))}/s, p50 ${figure(p50)} ms, p99 ${figure(p99)} ms`;
+function lineOf(system: string, { perSecond, latencies: { p50, p99 } }: ClusterRound): string {
+  return `${system} ${figure(Math.round(perSecond))}/s, p50 ${figure(p50)} ms, p99 ${figure(p99)} ms`;
 }

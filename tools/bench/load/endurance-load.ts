@@ -27,7 +27,7 @@ const DRAIN_MS_MAX = 120_000;
 
 const [urls] = (await once(process, 'message')) as [readonly string[]];
 const quorate = connect(urls);
-/** Its pages are touched only as jobs are counted: one byte for each job. */
+/** The run count of each job. Pages of this array take memory only once they are written. */
 const runs = new Uint8Array(JOBS_MAX);
 const errors: string[] = [];
 const count = { sent: 0, added: 0, completed: 0, locks: 0 };

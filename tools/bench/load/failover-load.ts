@@ -1,19 +1,12 @@
 /**
- * Clients that know all nodes and lose a leader: writes at a fixed rate, to each node in turn, whatever
- * becomes of the others. The blow is struck from here, so that one clock says how long nothing was
- * acknowledged.
+ * Sends writes at a fixed rate to each node in turn. On the parent's request, this process also signals the leader or
+ * requests a leadership transfer, so that the fault and the recovery are timed on one clock.
  *
- * ```
- *  orders ─▶ writes … strike: a signal, or the wish to hand over ─▶ recovered … end ─▶ acks written, ended
- *                        └── nodes have moved: urls ◀── the parent
- * ```
- *
- * A client waits half a second for an answer and then goes elsewhere: etcd lets a write that was on its way
- * to the dead leader hang for seconds.
+ * A request is abandoned after half a second, because etcd blocks a write to a dead leader for seconds.
  */
 import { Agent, request } from 'node:http';
 import { indexIn, requestOf, termIn } from './http-request.ts';
-import { LoadCounter, type Numbered, ordersReceived, tell } from './load.ts';
+import { LoadCounter, type Numbered, receiveOrders, sendToParent } from './load.ts';
 
 export type Strike =
   | { readonly kind: 'signal'; readonly pid: number; readonly signal: 'SIGKILL' | 'SIGSTOP' }
@@ -24,8 +17,8 @@ export type FailoverOrder =
   | { readonly kind: 'strike'; readonly strike: Strike }
   | { readonly kind: 'end' };
 
-/** What was going on when the leader was struck. */
-interface Blow {
+/** The outage being measured: its start, the term before it, and the longest gap between acknowledgements. */
+interface Outage {
   readonly at: number;
   readonly term: number;
   quietSince: number;
@@ -34,49 +27,49 @@ interface Blow {
 
 const ANSWER_MS_MAX = 500;
 
-const counter = new LoadCounter(await ordersReceived());
+const counter = new LoadCounter(await receiveOrders());
 const agent = new Agent({ keepAlive: true });
 let { urls } = counter.orders;
 let [turn, term] = [0, 0];
-let blow: Blow | undefined;
+let outage: Outage | undefined;
 
 function send(numbered: Numbered): void {
   const { method, path, body } = requestOf(numbered.command);
   const url = `${urls[turn++ % urls.length]}${path}`;
   const began = performance.now();
   const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) };
-  const asking = request(url, { agent, method, headers }, (response) => {
+  const outgoing = request(url, { agent, method, headers }, (response) => {
     const pieces: Buffer[] = [];
     response.on('data', (piece: Buffer) => pieces.push(piece));
     response.on('error', () => undefined);
     response.on('end', () => {
-      clearTimeout(patience);
+      clearTimeout(timeout);
       const answer = Buffer.concat(pieces).toString('utf8');
       if (response.statusCode !== 200) return counter.refused(answer);
       counter.answered(numbered.ref, indexIn(answer));
-      acknowledged(began, termIn(answer));
+      onAcknowledged(began, termIn(answer));
     });
   });
-  const patience = setTimeout(() => asking.destroy(), ANSWER_MS_MAX);
-  asking.on('close', () => clearTimeout(patience));
-  asking.on('error', () => counter.refused('no answer'));
-  asking.end(body);
+  const timeout = setTimeout(() => outgoing.destroy(), ANSWER_MS_MAX);
+  outgoing.on('close', () => clearTimeout(timeout));
+  outgoing.on('error', () => counter.refused('no answer'));
+  outgoing.end(body);
 }
 
-function acknowledged(began: number, saidTerm: number): void {
+function onAcknowledged(began: number, responseTerm: number): void {
   const now = performance.now();
-  term = Math.max(term, saidTerm);
-  if (blow === undefined) return;
-  blow.gapMs = Math.max(blow.gapMs, now - blow.quietSince);
-  blow.quietSince = now;
-  if (began < blow.at || saidTerm <= blow.term) return;
-  tell({ kind: 'recovered', ms: now - blow.at, gapMs: blow.gapMs });
-  blow = undefined;
+  term = Math.max(term, responseTerm);
+  if (outage === undefined) return;
+  outage.gapMs = Math.max(outage.gapMs, now - outage.quietSince);
+  outage.quietSince = now;
+  if (began < outage.at || responseTerm <= outage.term) return;
+  sendToParent({ kind: 'recovered', ms: now - outage.at, gapMs: outage.gapMs });
+  outage = undefined;
 }
 
 function strike(how: Strike): void {
   const at = performance.now();
-  blow = { at, term, quietSince: at, gapMs: 0 };
+  outage = { at, term, quietSince: at, gapMs: 0 };
   if (how.kind === 'signal') process.kill(how.pid, how.signal);
   else request(how.url, { method: 'POST' }, (response) => response.resume()).end();
 }

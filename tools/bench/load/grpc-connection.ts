@@ -1,6 +1,6 @@
 /**
- * One gRPC method over one connection, as many calls at once as are wanted: the little of HTTP/2 that this
- * takes (RFC 9113), by hand, so that the client costs etcd's machine a fraction of what Node's own would.
+ * A minimal HTTP/2 client (RFC 9113) for concurrent calls of one gRPC method over one connection. It shares the machine
+ * with etcd, and takes much less CPU than `node:http2`.
  *
  * ```
  *  preface  SETTINGS  WINDOW_UPDATE
@@ -8,8 +8,8 @@
  *                                       HEADERS  DATA: 0, length: 4, message  HEADERS (trailers)
  * ```
  *
- * A call that brought a message and then ended succeeded: gRPC sends none with an error. All calls of a turn
- * leave in one write, as far as the server's window lets them.
+ * A call succeeded if a message arrived before its stream ended, because gRPC sends no message with an error. Calls are
+ * batched into one write, within the server's flow-control window.
  */
 import { Socket } from 'node:net';
 
@@ -25,23 +25,23 @@ const WINDOW_UPDATE = 8;
 const END_STREAM = 1;
 const ACK = 1;
 const END_HEADERS = 4;
-/** What both sides may send before they are told of more. */
+/** The initial flow-control window of HTTP/2, in bytes. */
 const FIRST_WINDOW = 65_535;
-/** What the server may send us; told anew when half of it is used. */
+/** The receive window. It is replenished when half of it is used. */
 const OUR_WINDOW = 2 ** 30;
 
-/** Of HPACK's static table: `:method: POST`, `:scheme: http`. */
+/** The indices of `:method: POST` and `:scheme: http` in HPACK's static table. */
 const POST_HTTP = Buffer.from([0x83, 0x86]);
-/** The same fields from the dynamic table: path, authority, content-type, te; the last is 62. */
+/** The headers of later calls. Path, authority, content-type and te are entries 65 to 62 of the dynamic table. */
 const KNOWN_FIELDS = Buffer.concat([POST_HTTP, Buffer.from([0xc1, 0xc0, 0xbf, 0xbe])]);
 
-/** A field that enters the dynamic table; its name by its place in the static one, or 0 and written out. */
-function field(place: number, value: string, name = ''): Buffer {
-  const written = place === 0 ? text(name) : Buffer.alloc(0);
-  return Buffer.concat([Buffer.from([0x40 | place]), written, text(value)]);
+/** Encodes a header that is added to the dynamic table. Its name is an index of the static table, or 0 for a literal. */
+function field(index: number, value: string, name = ''): Buffer {
+  const written = index === 0 ? text(name) : Buffer.alloc(0);
+  return Buffer.concat([Buffer.from([0x40 | index]), written, text(value)]);
 }
 
-/** Not compressed, below 127 bytes. */
+/** Encodes a string shorter than 127 bytes, without Huffman coding. */
 function text(value: string): Buffer {
   return Buffer.concat([Buffer.from([value.length]), Buffer.from(value)]);
 }
@@ -62,9 +62,9 @@ function uint32(value: number): Buffer {
   return bytes;
 }
 
-export interface GrpcUser {
+export interface GrpcListener {
   ready(): void;
-  /** @param message undefined: the call failed */
+  /** `message` is undefined if the call failed. */
   answered(ref: number, message: Buffer | undefined): void;
   closed(): void;
 }
@@ -73,22 +73,22 @@ export class GrpcConnection {
   readonly #socket = new Socket();
   readonly #url: URL;
   readonly #firstFields: Buffer;
-  readonly #user: GrpcUser;
+  readonly #listener: GrpcListener;
   readonly #calls = new Map<number, { readonly ref: number; message: Buffer | undefined }>();
-  #held: Buffer = Buffer.alloc(0);
+  #partialFrame: Buffer = Buffer.alloc(0);
   #waiting: Buffer[] = [];
-  /** Calls that the window has no room for. */
-  #behind: (readonly [stream: number, body: Buffer])[] = [];
+  /** Request bodies that wait for room in the send window. */
+  #blocked: (readonly [stream: number, body: Buffer])[] = [];
   #isOpen = false;
-  #isOver = false;
+  #isClosed = false;
   #stream = -1;
   #window = FIRST_WINDOW;
-  #taken = 0;
+  #receivedBytes = 0;
 
-  /** @param path like `/etcdserverpb.KV/Put` */
-  constructor(url: string, path: string, user: GrpcUser) {
+  /** @param path the gRPC method, such as `/etcdserverpb.KV/Put` */
+  constructor(url: string, path: string, listener: GrpcListener) {
     this.#url = new URL(url);
-    this.#user = user;
+    this.#listener = listener;
     this.#firstFields = Buffer.concat([
       POST_HTTP,
       field(4, path),
@@ -105,18 +105,18 @@ export class GrpcConnection {
       const room = frame(WINDOW_UPDATE, 0, 0, uint32(OUR_WINDOW - FIRST_WINDOW));
       socket.write(Buffer.concat([PREFACE, frame(SETTINGS, 0, 0, Buffer.alloc(0)), room]));
       this.#isOpen = true;
-      this.#user.ready();
+      this.#listener.ready();
       this.flush();
     });
-    socket.on('data', (piece: Buffer) => this.#take(piece));
+    socket.on('data', (piece: Buffer) => this.#receive(piece));
     socket.on('error', () => undefined);
     socket.on('close', () => {
-      if (!this.#isOver) this.#user.closed();
+      if (!this.#isClosed) this.#listener.closed();
     });
     socket.connect(Number(this.#url.port), this.#url.hostname);
   }
 
-  /** Leaves with the next `flush`. */
+  /** Queues a call for the next `flush`. */
   call(ref: number, message: Buffer): void {
     this.#stream += 2;
     const stream = this.#stream;
@@ -127,7 +127,7 @@ export class GrpcConnection {
     this.#send(stream, body);
   }
 
-  /** Nothing leaves before the preface. */
+  /** Writes the queued frames. Does nothing until the connection preface has been sent. */
   flush(): void {
     if (!this.#isOpen || this.#waiting.length === 0) return;
     this.#socket.write(Buffer.concat(this.#waiting));
@@ -135,18 +135,19 @@ export class GrpcConnection {
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#socket.destroy();
   }
 
   #send(stream: number, body: Buffer): void {
-    if (body.length > this.#window) return void this.#behind.push([stream, body]);
+    if (body.length > this.#window) return void this.#blocked.push([stream, body]);
     this.#window -= body.length;
     this.#waiting.push(frame(DATA, END_STREAM, stream, body));
   }
 
-  #take(piece: Buffer): void {
-    const bytes = this.#held.length === 0 ? piece : Buffer.concat([this.#held, piece]);
+  #receive(piece: Buffer): void {
+    const bytes =
+      this.#partialFrame.length === 0 ? piece : Buffer.concat([this.#partialFrame, piece]);
     let at = 0;
     while (bytes.length - at >= FRAME_BYTES) {
       const end = at + FRAME_BYTES + bytes.readUIntBE(at, 3);
@@ -156,7 +157,7 @@ export class GrpcConnection {
       this.#frame({ kind, flags, stream, payload: bytes.subarray(at + FRAME_BYTES, end) });
       at = end;
     }
-    this.#held = bytes.subarray(at);
+    this.#partialFrame = bytes.subarray(at);
     this.flush();
   }
 
@@ -173,25 +174,25 @@ export class GrpcConnection {
 
   #data(stream: number, payload: Buffer): void {
     const call = this.#calls.get(stream);
-    if (call !== undefined) call.message = whole(call.message, payload);
-    this.#taken += payload.length;
-    if (this.#taken < OUR_WINDOW / 2) return;
-    this.#waiting.push(frame(WINDOW_UPDATE, 0, 0, uint32(this.#taken)));
-    this.#taken = 0;
+    if (call !== undefined) call.message = appendChunk(call.message, payload);
+    this.#receivedBytes += payload.length;
+    if (this.#receivedBytes < OUR_WINDOW / 2) return;
+    this.#waiting.push(frame(WINDOW_UPDATE, 0, 0, uint32(this.#receivedBytes)));
+    this.#receivedBytes = 0;
   }
 
   #widen(by: number): void {
     this.#window += by;
-    const behind = this.#behind;
-    this.#behind = [];
-    for (const [stream, body] of behind) this.#send(stream, body);
+    const blocked = this.#blocked;
+    this.#blocked = [];
+    for (const [stream, body] of blocked) this.#send(stream, body);
   }
 
   #end(stream: number): void {
     const call = this.#calls.get(stream);
     if (call === undefined) return;
     this.#calls.delete(stream);
-    this.#user.answered(call.ref, call.message?.subarray(5));
+    this.#listener.answered(call.ref, call.message?.subarray(5));
   }
 }
 
@@ -202,7 +203,7 @@ interface Frame {
   readonly payload: Buffer;
 }
 
-/** Messages seldom come in pieces. */
-function whole(before: Buffer | undefined, piece: Buffer): Buffer {
+/** Avoids a copy in the usual case that a message arrives in one frame. */
+function appendChunk(before: Buffer | undefined, piece: Buffer): Buffer {
   return before === undefined ? piece : Buffer.concat([before, piece]);
 }

@@ -1,14 +1,14 @@
 /** Load on etcd over gRPC: puts or linearizable ranges, with a fixed number in flight. */
 import { GrpcConnection } from './grpc-connection.ts';
-import { LoadCounter, ordersReceived } from './load.ts';
+import { LoadCounter, receiveOrders } from './load.ts';
 import { keyOf, valueOf } from './put.ts';
 import type { BenchCommand } from './workload.ts';
 
-const counter = new LoadCounter(await ordersReceived());
+const counter = new LoadCounter(await receiveOrders());
 const { urls, inFlight, workload } = counter.orders;
 const PATH = workload === 'put' ? '/etcdserverpb.KV/Put' : '/etcdserverpb.KV/Range';
 
-/** Fields of bytes below 128, as protobuf has them: tag, length, value. */
+/** Encodes values shorter than 128 bytes as the protobuf fields 1, 2 and so on. */
 function fields(values: readonly Buffer[]): Buffer {
   return Buffer.concat(
     values.flatMap((value, at) => [Buffer.from([((at + 1) << 3) | 2, value.length]), value]),
@@ -19,7 +19,7 @@ function messageOf({ type, data }: BenchCommand): Buffer {
   return type === 'put' ? fields([keyOf(data), valueOf(data)]) : fields([keyOf(data)]);
 }
 
-/** The revision: field 3 of the header, which is field 1 of every answer. Numbers are varints. */
+/** Decodes the revision: the varint in field 3 of the header, which is field 1 of every response. */
 function revisionOf(answer: Buffer): number {
   let [at, value, scale] = [2, 0, 1];
   const number = (): number => {
@@ -45,7 +45,7 @@ const connections = urls.map((url, place) => {
     answered: (ref, message) => {
       if (message === undefined) counter.refused('the call failed');
       else counter.answered(ref, revisionOf(message));
-      // The connection writes what a turn's answers led to at once.
+      // The connection flushes this call after it has handled all responses of the chunk.
       propose(connection);
     },
     closed: () => {

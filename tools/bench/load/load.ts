@@ -1,30 +1,26 @@
 /**
- * What the load processes share: they wait for their orders, keep so many commands in flight, and tell
- * the one who measures when the time runs and what came of it.
+ * The code shared by load processes. Each waits for its orders, warms up, and reports the start and the result of the
+ * measurement to its parent. It then continues to send until the node is killed.
  *
- * ```
- *  orders ─▶ warm up ─▶ measuring ─▶ measured ─▶ goes on until the node is killed ─▶ acks written, ended
- * ```
- *
- * Every acknowledgement is kept: the index each command was given, in a file of 64-bit floats, one per
- * command number, 0 where none came.
+ * At its end, the process writes the log index of each command to a file of 64-bit floats, with 0 for a command that was
+ * not acknowledged.
  */
 import { writeFileSync } from 'node:fs';
 import { Histogram } from '../harness/histogram.ts';
 import { type BenchCommand, workload } from './workload.ts';
 
 export interface Orders {
-  /** The nodes; each connection goes to the next of them. */
+  /** The node URL of each connection. */
   readonly urls: readonly string[];
   readonly workload: string;
   readonly inFlight: number;
-  /** Commands per second, whatever becomes of them; null: as many as `inFlight` allows. */
+  /** Commands per second, sent without waiting for responses. If null, `inFlight` sets the pace. */
   readonly rate: number | null;
   readonly warmUpMs: number;
   readonly measuredMs: number;
-  /** The first command number; numbers go on from here. */
+  /** The number of the first command. */
   readonly from: number;
-  /** Stops by itself after so many commands; null: only when the node is gone. */
+  /** The number of commands to send. If null, the load runs until the node exits. */
   readonly commands: number | null;
   readonly acknowledgements: string;
   /** The id of the last job that waits for workers. */
@@ -58,17 +54,17 @@ export type LoadNews =
     }
   | {
       readonly kind: 'recovered';
-      /** From the strike to the first acknowledged write that was sent after it, of a later term. */
+      /** The time from the fault until a write sent after it is acknowledged in a later term. */
       readonly ms: number;
-      /** The longest time in between in which nothing was acknowledged. */
+      /** The longest gap between acknowledgements during that time. */
       readonly gapMs: number;
     };
 
-/** Acknowledgements kept per process: more than any round reaches. */
+/** The maximum number of commands that one process can track. */
 const KEPT_MAX = 64_000_000;
-/** At a fixed rate so many wait for their answers at most: what is due then leaves late, and counts as late. */
+/** The limit on pending commands at a fixed rate. Further commands are delayed, and the delay counts as latency. */
 const UNANSWERED_MAX = 900;
-const LOOK_MS = 1;
+const TICK_MS = 1;
 
 export interface Numbered {
   readonly ref: number;
@@ -101,7 +97,7 @@ export class LoadCounter {
     return this.#acknowledged + this.#refused === this.#next;
   }
 
-  /** The next command to send, due at a moment; its ref comes back with the answer. */
+  /** Returns the next command, and the ref that identifies its response. Its latency is measured from `due`. */
   next(due: number = performance.now()): Numbered {
     const ref = this.#next;
     this.#next += 1;
@@ -110,7 +106,7 @@ export class LoadCounter {
     return { ref, command: this.#workload(this.orders.from + ref) };
   }
 
-  /** Tells which moments have come at a fixed rate. A command that leaves late was due all the same. */
+  /** Calls `send` with the scheduled times of the commands that are due, at `rate` commands per second. */
   keepRate(rate: number, send: (due: readonly number[]) => void): void {
     const [started, between] = [performance.now(), 1000 / rate];
     let sent = 0;
@@ -121,7 +117,7 @@ export class LoadCounter {
       if (count <= 0) return;
       send(Array.from({ length: count }, (_, at) => started + (sent + at) * between));
       sent += count;
-    }, LOOK_MS);
+    }, TICK_MS);
   }
 
   answered(ref: number, index: number): void {
@@ -143,11 +139,11 @@ export class LoadCounter {
     setTimeout(() => {
       const [cpu, started] = [process.cpuUsage(), performance.now()];
       this.#isMeasuring = true;
-      tell({ kind: 'measuring' });
+      sendToParent({ kind: 'measuring' });
       setTimeout(() => {
         this.#isMeasuring = false;
         const used = process.cpuUsage(cpu);
-        tell({
+        sendToParent({
           kind: 'measured',
           done: this.#done,
           elapsedMs: performance.now() - started,
@@ -162,7 +158,7 @@ export class LoadCounter {
   end(): void {
     const kept = this.#indices.subarray(0, this.#next);
     writeFileSync(this.orders.acknowledgements, Buffer.from(kept.buffer, 0, kept.byteLength));
-    tell({
+    sendToParent({
       kind: 'ended',
       sent: this.#next,
       acknowledged: this.#acknowledged,
@@ -190,14 +186,14 @@ export class LoadCounter {
   }
 }
 
-export function tell(news: LoadNews): void {
+export function sendToParent(news: LoadNews): void {
   process.send?.(news);
 }
 
 /** Waits for the orders of the parent process. */
-export function ordersReceived(): Promise<Orders> {
+export function receiveOrders(): Promise<Orders> {
   return new Promise((resolve) => {
     process.once('message', (orders) => resolve(orders as Orders));
-    tell({ kind: 'ready' });
+    sendToParent({ kind: 'ready' });
   });
 }

@@ -1,4 +1,4 @@
-/** What a store of keys and values is given where ours is given a command: 100 bytes under a key of 16. */
+/** The etcd counterpart of a command: a value of 100 bytes under a key of 16 bytes. */
 import type { BenchCommand } from './workload.ts';
 
 type Data = BenchCommand['data'];

@@ -1,11 +1,10 @@
-/** What a round cost, per operation: counters of one node or of several, before and after what was measured. */
+/** Computes the cost per operation from counters sampled before and after a round. */
 import type { Latencies, LoadNews } from './load.ts';
 
-/** Read at one moment. */
 export interface Counters {
   /** CPU seconds of the nodes. */
   readonly cpu: number;
-  /** Batches the nodes made durable, as they count them. */
+  /** The number of fsyncs that the nodes report. */
   readonly syncs: number;
   /** Flushes of all disks, as the kernel counts them. */
   readonly flushes: number;
@@ -16,9 +15,9 @@ export interface Rates {
   readonly latencies: Latencies;
   /** CPU of all nodes together, µs per operation. */
   readonly nodesCpu: number;
-  /** The same of the load. */
+  /** CPU of the load process, µs per operation. */
   readonly loadCpu: number;
-  /** Per operation. */
+  /** Fsyncs and disk flushes per operation. */
   readonly syncs: number;
   readonly flushes: number;
 }

@@ -1,10 +1,10 @@
 /**
- * Load over websockets, one to each of the nodes it is told: proposals or reads, pipelined, so many in flight or so many
- * a second, all of a turn in one frame.
+ * Sends pipelined proposals or reads over one websocket for each URL, at a fixed concurrency or rate. Messages that are
+ * due together share a frame.
  */
 import { WebSocket } from 'ws';
 import { requestOf } from './http-request.ts';
-import { LoadCounter, type Numbered, ordersReceived } from './load.ts';
+import { LoadCounter, type Numbered, receiveOrders } from './load.ts';
 
 interface Reply {
   readonly kind: string;
@@ -13,13 +13,13 @@ interface Reply {
   readonly problem: unknown;
 }
 
-const counter = new LoadCounter(await ordersReceived());
+const counter = new LoadCounter(await receiveOrders());
 const { urls, inFlight, rate, workload } = counter.orders;
-/** The load wants to know where its commands stand, as etcd tells of a put: not entries, nor what it said itself. */
-const QUIET = 'group=main&after=none&answers=brief';
+/** Requests no log entries and brief responses, which are comparable to etcd's response to a put. */
+const QUERY = 'group=main&after=none&answers=brief';
 const ANSWERS = ['proposed', 'got', 'refused'];
 
-const asked = workload.startsWith('get_') ? read : proposal;
+const encode = workload.startsWith('get_') ? read : proposal;
 
 function proposal({ ref, command }: Numbered): string {
   return `{"kind":"propose","ref":${ref},${JSON.stringify(command).slice(1)}`;
@@ -32,13 +32,13 @@ function read({ ref, command }: Numbered): string {
 /** Sends `count` messages as one frame. */
 function send(socket: WebSocket, count: number): void {
   const messages: string[] = [];
-  for (let at = 0; at < count && !counter.isExhausted; at++) messages.push(asked(counter.next()));
+  for (let at = 0; at < count && !counter.isExhausted; at++) messages.push(encode(counter.next()));
   if (messages.length > 0) socket.send(`[${messages.join(',')}]`);
   else if (counter.isAnswered) for (const one of sockets) one.close();
 }
 
-/** @returns how many messages this one answers */
-function take({ kind, ref, index, problem }: Reply): number {
+/** Records a reply. Returns 1 if it completes a request, and otherwise 0. */
+function recordReply({ kind, ref, index, problem }: Reply): number {
   if (!ANSWERS.includes(kind)) return 0;
   if (kind === 'refused') counter.refused(JSON.stringify(problem));
   else counter.answered(ref, index);
@@ -46,18 +46,19 @@ function take({ kind, ref, index, problem }: Reply): number {
 }
 
 let [open, closed, turn] = [0, 0, 0];
-const sockets = urls.map((url, place) => {
-  const address = `${url.replace(/^http/, 'ws')}/v1/stream?${QUIET}`;
+const sockets = urls.map((url, position) => {
+  const address = `${url.replace(/^http/, 'ws')}/v1/stream?${QUERY}`;
   const socket = new WebSocket(address, { perMessageDeflate: false });
   socket.on('open', () => {
     open += 1;
-    if (rate === null) send(socket, Math.floor((inFlight + urls.length - 1 - place) / urls.length));
+    if (rate === null)
+      send(socket, Math.floor((inFlight + urls.length - 1 - position) / urls.length));
     if (open === urls.length) begin();
   });
   socket.on('message', (data: Buffer) => {
-    const said = JSON.parse(data.toString('utf8')) as Reply | readonly Reply[];
-    const replies: readonly Reply[] = Array.isArray(said) ? said : [said as Reply];
-    const answered = replies.reduce((sum, reply) => sum + take(reply), 0);
+    const parsed = JSON.parse(data.toString('utf8')) as Reply | readonly Reply[];
+    const replies: readonly Reply[] = Array.isArray(parsed) ? parsed : [parsed as Reply];
+    const answered = replies.reduce((sum, reply) => sum + recordReply(reply), 0);
     if (answered > 0 && rate === null) send(socket, answered);
   });
   socket.on('error', () => undefined);
@@ -72,7 +73,7 @@ function begin(): void {
   counter.runClock();
   if (rate === null) return;
   counter.keepRate(rate, (due) => {
-    const messages = due.map((moment) => asked(counter.next(moment)));
+    const messages = due.map((moment) => encode(counter.next(moment)));
     sockets[turn++ % sockets.length]!.send(`[${messages.join(',')}]`);
   });
 }

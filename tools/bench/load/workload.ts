@@ -1,28 +1,25 @@
-/**
- * The commands that loads propose, by number: the same number is always the same command, so what was
- * acknowledged can be looked up.
- */
+/** A workload maps a sequence number to a command. It is deterministic, so acknowledged commands can be looked up later. */
 
 export interface BenchCommand {
   readonly type: string;
   readonly data: Readonly<Record<string, unknown>>;
 }
 
-/** The index that the command of a number was given, once it has been acknowledged. */
+/** Returns the log index of an acknowledged command. */
 export type IndexOf = (number: number) => number;
 
 export type Workload = (number: number, indexOf: IndexOf) => BenchCommand;
 
-/** For loads that are not told what they led to. */
-const UNTOLD: IndexOf = (number) => {
-  throw new Error(`nobody says at which index command ${number} is`);
+/** The default for callers that do not track log indices. */
+const NO_INDICES: IndexOf = (number) => {
+  throw new Error(`the index of command ${number} is not tracked`);
 };
 
 export const BENCH_QUEUE = 'bench';
-/** Room for what a run adds; the node's own bound on all queues together is above it. */
+/** Queue limits that are high enough for all items of a run. */
 const QUEUE_LIMITS = { soft: 900_000, hard: 1_000_000, recovery: 800_000 };
 
-/** Before the first command of a load. */
+/** Configures the queue. Propose this before the first command of a workload. */
 export const OPENING: BenchCommand = {
   type: 'set_queue',
   data: { queue: BENCH_QUEUE, ...QUEUE_LIMITS },
@@ -53,7 +50,7 @@ const CYCLE: readonly Workload[] = [
     type: 'claim_work',
     data: { node_id: `worker-${number % 64}`, work_id: workId(number) },
   }),
-  // Without a token: the item is claimed once in its life, so there is only one holder it can be.
+  // No token is needed, because the item is claimed only once.
   (number) => ({
     type: 'complete_work',
     data: { work_id: workId(number), token: null, result: { score: number } },
@@ -70,13 +67,10 @@ const acquireLock: Workload = (number) => ({
   data: { name: `lock-${number % 50_000}`, owner: `owner-${number % 50_000}`, ttl_seconds: 3600 },
 });
 
-/** Locks of the load `lock`; more than are ever in flight, so each is held before it is renewed. */
+/** The number of locks in the workload `lock`. Must exceed the concurrency, so that a lock is held before its renewal. */
 export const RENEWED = 1_000;
 
-/**
- * A fixed set of locks is acquired once and then renewed in turn: a command of about 100 bytes that
- * changes one row, as a put of a small value does elsewhere.
- */
+/** Acquires a fixed set of locks, then renews them in turn. Like a small put, each command changes one row. */
 const lock: Workload = (number, indexOf) => {
   const [name, owner] = [`lock-${number % RENEWED}`, `owner-${number % RENEWED}`];
   return number < RENEWED
@@ -96,11 +90,11 @@ const getLock: Workload = (number) => ({
   data: { name: `lock-${number % RENEWED}` },
 });
 
-/** What those are elsewhere: small values under as many keys, put again and again, and read. */
+/** The etcd counterparts of `lock` and `get_lock`. */
 const put: Workload = (number) => ({ type: 'put', data: { number, key: number % RENEWED } });
 const range: Workload = (number) => ({ type: 'range', data: { key: number % RENEWED } });
 
-/** What workers say of the jobs they were given, whichever those are. */
+/** A placeholder that lets worker loads count their completions. It is never sent. */
 const complete: Workload = () => ({ type: 'complete_work', data: {} });
 
 const assign: Workload = (number) => ({
@@ -125,7 +119,7 @@ export const WORKLOAD_NAMES: readonly string[] = Object.keys(WORKLOADS);
 
 export function workload(
   name: string,
-  indexOf: IndexOf = UNTOLD,
+  indexOf: IndexOf = NO_INDICES,
 ): (number: number) => BenchCommand {
   const found = WORKLOADS[name];
   if (found !== undefined) return (number) => found(number, indexOf);

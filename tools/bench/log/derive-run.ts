@@ -3,7 +3,7 @@
  *
  *     derive-run <directory>
  *
- * A node builds them while its log grows. For a finished log it would take five times as long, because it rests.
+ * A node builds them while its log grows. For a finished log it would take five times as long, because it pauses between batches.
  */
 import {
   createActivityRecorder,

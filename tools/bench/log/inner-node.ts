@@ -1,7 +1,4 @@
-/**
- * The group `main` on a directory, in this process and without sockets: for figures of the machine and
- * the log alone, and to prepare directories that real nodes are then started on.
- */
+/** Opens the group `main` in this process, without sockets, to fill data directories for benchmarks. */
 import { Group } from '../../../src/protocols/group/group.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { SoloEngine } from '../../../src/protocols/solo/solo-engine.ts';
@@ -11,7 +8,7 @@ import { MAIN, NODE_ID, openLog } from '../../read-log.ts';
 import { type BenchCommand, OPENING, workload } from '../load/workload.ts';
 
 const IN_FLIGHT = 512;
-/** The first commands of a load may be named by later ones. */
+/** The indices of this many initial commands are kept, because later commands use them as tokens. */
 const NAMED_MAX = 1_000;
 const NEVER_MS = 2 ** 31 - 1;
 
@@ -51,7 +48,7 @@ export async function openInnerNode(directory: string): Promise<InnerNode> {
   };
 }
 
-/** Proposes a command as its schema parses it. @throws where it is not applied: the load would be void */
+/** Validates and proposes a command, and returns its index. Throws if the command is not applied. */
 export async function proposeOrThrow(group: Group, { type, data }: BenchCommand): Promise<number> {
   const rule = group.machine.command(type);
   if (rule === undefined) throw new Error(`there is no command ${type}`);

@@ -8,7 +8,7 @@ import { openInnerNode, proposeMany } from './inner-node.ts';
 const [directory = '', name = '', entries = ''] = process.argv.slice(2);
 const inner = await openInnerNode(directory);
 await proposeMany(inner.group, name, { from: 0, to: Number(entries) });
-// A snapshot may still be agreed on while the group stops: the digest is read after that.
+// A snapshot entry may still commit while the group stops, so read the digest afterwards.
 await inner.close();
 const { machine, snapshotStatus } = inner.group;
 const { index } = machine.position;

@@ -1,4 +1,4 @@
-/** Directories with a log of a million entries, as benchmarks of reading and starting need them. */
+/** Fills a data directory with a long log, for the benchmarks of replay and restart. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Settings } from '../harness/benchmark.ts';
@@ -10,7 +10,7 @@ export interface PreparedLog {
   readonly digest: string;
   /** The index of the newest snapshot. */
   readonly snapshot: number;
-  /** The load it was filled with. */
+  /** The name of the workload that filled the log. */
   readonly command: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The core of an audit, once, in a process of its own: reads the log of a directory, verifies each
- * frame's checksum, decodes it, folds its recorded outcome and chains the digest. Prints one JSON line.
+ * Replays the log of a directory in a separate process: verifies and decodes each frame, folds its recorded outcome and
+ * chains the digest. Prints one line of JSON.
  *
  *     replay-run <directory>
  */
@@ -15,7 +15,7 @@ import { MAIN, openLog } from '../../read-log.ts';
 
 const [directory = ''] = process.argv.slice(2);
 
-/** Recorded outcomes, page after page. */
+/** Reads recorded outcomes, one page at a time. */
 class Outcomes {
   readonly #pages: OutcomePageReader;
   #page = -1;

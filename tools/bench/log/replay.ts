@@ -1,7 +1,6 @@
 /**
- * P14: how fast a whole log is audited on one core: read, checksums, decode, fold, digest. Beside it, what
- * `quorate log replay` makes of it, which also computes the roots of all projections at each snapshot
- * and compares them, and the same with every command decided again.
+ * Measures the replay of a log on one core in three ways: the bare loop of `replay-run.ts`; `quorate log replay`, which
+ * also checks the projection roots at each snapshot; and that command with `--redecide`.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -12,18 +11,18 @@ import { quiet } from '../harness/quiet.ts';
 import type { Figure } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
 
-/** What `quorate log replay -o json` says, as far as it matters here. */
+/** The fields of `quorate log replay -o json` that this benchmark uses. */
 interface Replay {
   readonly entries: number;
   readonly seconds: number;
   readonly digest: string;
-  /** Only the core says it. */
+  /** Reported only by `replay-run.ts`. */
   readonly cpuMicroseconds?: number;
 }
 
 interface Mode {
   readonly label: string;
-  /** Program and options, given the directory. */
+  /** Returns the arguments for Node.js. */
   readonly command: (directory: string, program: string) => readonly string[];
   readonly bounds: { readonly must?: number; readonly goal?: number };
 }
@@ -53,7 +52,7 @@ async function replayOnce(mode: Mode, directory: string, settings: Settings): Pr
   const profile =
     settings.profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', settings.profile];
   const node = [process.execPath, ...profile, ...mode.command(directory, settings.program)];
-  // One core and no more: garbage collection and decompression must not hide on another.
+  // Pin the process to one core, so that garbage collection and decompression are included in the time.
   const { stdout } = await run('taskset', ['-c', '0', ...node]);
   return JSON.parse(stdout) as Replay;
 }
@@ -62,7 +61,7 @@ function perSecond({ entries, seconds }: Replay): number {
   return entries / seconds;
 }
 
-/** On a busy machine the clock says little, the CPU time a little more. */
+/** On a busy machine, CPU time is more reliable than elapsed time. */
 function cpuFigure(rounds: readonly Replay[]): Figure {
   const each = rounds.map(({ cpuMicroseconds = Number.NaN, entries }) => cpuMicroseconds / entries);
   return { label: 'CPU of the first', unit: 'µs per entry', series: series(each) };

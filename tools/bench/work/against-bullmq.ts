@@ -1,6 +1,6 @@
 /**
- * P12: the work queue through each product's own client with its defaults, against BullMQ on Redis. Either side has one process
- * of load: a worker with 64 slots, for which all jobs wait before the round begins, or 64 calls in flight that add a job each.
+ * Compares the work queue with BullMQ on Redis, each through its own client with default options. The load is one process:
+ * either a worker with 64 slots on a filled queue, or 64 concurrent calls that add jobs.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Queue } from 'bullmq';
@@ -18,15 +18,15 @@ import { BENCH_QUEUE, jobId, OPENING } from '../load/workload.ts';
 const WORKERS = 64;
 const WARM_UP_MS = 8_000;
 const AT_ONCE = 1_000;
-/** How long so many may take on a busy disk. */
+/** The timeout for adding one batch, which allows for a busy disk. */
 const ADDED_MS_MAX = 30_000;
 const SNAPSHOT_MS_MAX = 300_000;
-/** Less log than one batch of jobs. */
+/** A snapshot covers all jobs if less log than this follows it. One batch of jobs is larger. */
 const LEFT_BYTES_MAX = 100_000;
-/** Of one core, for all nodes together. */
+/** The cluster is idle if all nodes together use less than this share of a core. */
 const IDLE_SHARE = 0.15;
 
-/** Calls `add` with the numbers of all jobs, so many at once. */
+/** Calls `add` with the job numbers, in batches of `AT_ONCE`. */
 async function addJobs(
   count: number,
   add: (numbers: readonly number[]) => Promise<unknown>,

@@ -11,9 +11,9 @@ import type { Client, Job, Page } from '../../../src/client/client.ts';
 import { attempt, type LoadTest, type Party } from './party.ts';
 
 const LEASE_SECONDS = 3;
-/** The log decides whether a lease is over. Asking earlier than this only adds refusals to it. */
+/** How long to wait after a gate's deadline before a takeover. An earlier attempt would only be refused. */
 const MARGIN_MS = 1_000;
-const OVER: ReadonlySet<string> = new Set(['completed', 'failed', 'timeout', 'cancelled']);
+const FINISHED: ReadonlySet<string> = new Set(['completed', 'failed', 'timeout', 'cancelled']);
 
 export interface Submission {
   readonly job_id: string;
@@ -42,16 +42,16 @@ export class Gate {
     this.#quorate = party.quorate;
   }
 
-  /** Keeps the one lease alive that all its leases of datacenters depend on. */
-  async stayAlive(): Promise<void> {
+  /** Renews the gate's session, on which all its datacenter leases depend. */
+  async renewSession(): Promise<void> {
     const event = { node_id: this.#party.name, event: 'alive', node_addr: this.#address };
     const events = [{ ...event, lease_seconds: LEASE_SECONDS }];
     await this.#quorate.propose('gate_membership_event', { events });
   }
 
-  /** May be repeated, here or at another gate, by a submitter who got no answer. */
+  /** Idempotent, so a submitter that got no response may retry at any gate. */
   async submit({ job_id, submission, callback_addr }: Submission): Promise<void> {
-    // It may run, or be over, since an earlier attempt whose answer was lost.
+    // The job may already be running or finished, if the response to an earlier attempt was lost.
     await attempt(async () => {
       await this.#quorate.jobs.set(job_id, { submission });
       await this.#quorate.propose('set_callback', { job_id, callback_addr });
@@ -60,24 +60,24 @@ export class Gate {
     await attempt(() => this.#quorate.jobs.lead(job_id, leader));
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     const gone = await this.#gatesGone();
     const jobs = this.#quorate.jobs.each({}, { consistency: 'linearizable' });
-    for await (const job of jobs) await attempt(() => this.#further(job, gone));
+    for await (const job of jobs) await attempt(() => this.#advanceJob(job, gone));
   }
 
-  async #further(job: Job, gone: ReadonlySet<string>): Promise<void> {
+  async #advanceJob(job: Job, gone: ReadonlySet<string>): Promise<void> {
     const { leader } = job;
     if (leader === null) return this.#adopt(job);
     if (leader.leader_id === this.#party.name) await this.#lead(job, leader.token);
     else if (gone.has(leader.leader_id)) await this.#replace(job, leader.token);
   }
 
-  /** The log releases the jobs of a gate whose session has ended. */
+  /** Takes over a job without a leader. A job loses its leader when that gate's session ends. */
   async #adopt(job: Job): Promise<void> {
-    // Its submission has not come to an end: the submitter will repeat it.
+    // Either the submission is incomplete and will be retried, or the callback was already delivered.
     if (job.callback_addr === null) return;
-    if (OVER.has(job.status)) return this.#callBack(job);
+    if (FINISHED.has(job.status)) return this.#callBack(job);
     await this.#quorate.jobs.lead(job.job_id, {
       leader_id: this.#party.name,
       leader_addr: this.#address,
@@ -85,12 +85,12 @@ export class Gate {
   }
 
   #lead(job: Job, token: number): Promise<void> {
-    return OVER.has(job.status) ? this.#callBack(job) : this.#dispatch(job, token);
+    return FINISHED.has(job.status) ? this.#callBack(job) : this.#dispatch(job, token);
   }
 
-  /** Nobody can lead a job that is over, but its submitter may not know yet. */
+  /** Takes over a job from a dead gate. A finished job cannot be led, but may still need its callback. */
   async #replace(job: Job, seen_token: number): Promise<void> {
-    if (OVER.has(job.status)) return this.#callBack(job);
+    if (FINISHED.has(job.status)) return this.#callBack(job);
     const leader = { leader_id: this.#party.name, leader_addr: this.#address };
     await this.#quorate.jobs.takeOverLead(job.job_id, { ...leader, seen_token });
   }
@@ -107,7 +107,7 @@ export class Gate {
     if (status !== 'running') await this.#quorate.jobs.set(job_id, { status: 'running', token });
   }
 
-  /** Every datacenter that has managers and workers. */
+  /** Assigns the job to every datacenter that is not unhealthy. */
   async #choose({ job_id }: Job, token: number): Promise<void> {
     const { items } = await this.#quorate.request<Datacenters>({
       method: 'GET',
@@ -119,8 +119,8 @@ export class Gate {
   }
 
   /**
-   * One gate at a time tells the submitter, and notes that it did. If it is killed between the two, the next one tells it
-   * again, with the same key.
+   * Delivers the callback under a lock, and then removes it. If the gate is killed between these steps, another gate
+   * delivers the callback again with the same idempotency key.
    */
   async #callBack({ job_id, callback_addr }: Job): Promise<void> {
     if (callback_addr === null) return;
@@ -128,14 +128,14 @@ export class Gate {
     const key = `end-of-${job_id}`;
     const lock = await locks.acquire(key, { owner: this.#party.name, ttl_seconds: LEASE_SECONDS });
     const job = await jobs.get(job_id);
-    if (job !== undefined && (await this.#isTold(job, key)))
+    if (job !== undefined && (await this.#deliverCallback(job, key)))
       await this.#quorate.propose('remove_callback', { job_id });
     await locks.release(key, lock);
   }
 
-  async #isTold(job: Job, key: string): Promise<boolean> {
+  async #deliverCallback(job: Job, key: string): Promise<boolean> {
     const { job_id, callback_addr, status, aggregate } = job;
-    // Another gate has told it.
+    // Another gate has delivered the callback.
     if (callback_addr === null) return false;
     const body = JSON.stringify({ job_id, status, aggregate, gate: this.#party.name });
     const headers = { 'content-type': 'application/json', 'idempotency-key': key };

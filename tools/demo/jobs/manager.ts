@@ -1,6 +1,6 @@
 /**
- * A manager of a datacenter. One of them leads: the one that holds the datacenter's lock. It runs the jobs there, and the
- * next one goes on with them when it is gone.
+ * A manager of a datacenter. The manager that holds the datacenter's lock runs its jobs. If that manager dies, the next
+ * holder of the lock resumes them.
  *
  * ```
  *  lock ─▶ claims the datacenter of a job ─▶ workflows ─▶ parts for workers ─▶ their results ─▶ report
@@ -32,8 +32,8 @@ export function sumOf(all: Iterable<Made>): Made {
   return { completed, failed };
 }
 
-/** A job here, with the token of its leadership. */
-interface Led {
+/** A job in this datacenter, with its leader's fencing token. */
+interface LedJob {
   readonly job_id: string;
   readonly dc_id: string;
   readonly token: number;
@@ -51,8 +51,8 @@ export class Manager {
     this.#quorate = quorate;
   }
 
-  /** Holds the lock of the datacenter, or waits for it. */
-  async stand(): Promise<void> {
+  /** Renews the datacenter's lock, or acquires it if it is free. */
+  async holdLock(): Promise<void> {
     const { locks } = this.#quorate;
     const name = lockOf(this.#datacenter);
     const held = this.#lock;
@@ -63,10 +63,10 @@ export class Manager {
     }
   }
 
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     if (this.#lock === undefined) return;
     const jobs = this.#quorate.jobs.each({ status: 'running' }, { consistency: 'linearizable' });
-    for await (const job of jobs) if (this.#isOpen(job)) await attempt(() => this.#further(job));
+    for await (const job of jobs) if (this.#isOpen(job)) await attempt(() => this.#advanceJob(job));
   }
 
   #isOpen({ target_dcs, results }: Job): boolean {
@@ -74,7 +74,7 @@ export class Manager {
     return target_dcs.includes(here) && !results.some(({ dc_id }) => dc_id === here);
   }
 
-  async #further(job: Job): Promise<void> {
+  async #advanceJob(job: Job): Promise<void> {
     const claim = await this.#claim(job);
     const here = await this.#jobHere(job);
     const test = here.submission as unknown as LoadTest;
@@ -134,7 +134,7 @@ export class Manager {
     return items;
   }
 
-  async #register(led: Led, { requests }: LoadTest, missing: readonly string[]): Promise<void> {
+  async #register(led: LedJob, { requests }: LoadTest, missing: readonly string[]): Promise<void> {
     if (missing.length === 0) return;
     const workers = await this.#workers();
     if (workers.length === 0) return;
@@ -151,7 +151,7 @@ export class Manager {
     return workers;
   }
 
-  async #advance(led: Led, { workflow_id, ...row }: WorkflowView): Promise<void> {
+  async #advance(led: LedJob, { workflow_id, ...row }: WorkflowView): Promise<void> {
     const workers = row.workflow['workers'] as readonly string[];
     const parts = new Set(row.sub_workflows.map(({ worker_id }) => worker_id));
     for (const worker_id of workers.filter((worker) => !parts.has(worker)))

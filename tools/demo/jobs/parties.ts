@@ -1,4 +1,4 @@
-/** The gates and managers of a run, each a process with a token of its own. */
+/** Starts and stops gates and managers. Each is a process with its own access token. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
@@ -10,14 +10,14 @@ const PROGRAM = join(import.meta.dirname, 'party-process.ts');
 export interface PartyStart {
   readonly part: Part;
   readonly token: string;
-  /** Where its output goes. */
+  /** The directory for the log file of the process. */
   readonly folder: string;
 }
 
 export class PartyProcess {
   readonly part: Part;
   readonly output: string;
-  /** Where a gate takes submissions. */
+  /** The URL at which a gate accepts submissions. Empty for a manager. */
   readonly address: string;
   readonly #child: ChildProcess;
   #isEnding = false;
@@ -27,14 +27,14 @@ export class PartyProcess {
     [this.#child, this.output, this.address] = started;
   }
 
-  /** Resolves when it is at work. */
+  /** Starts the process, and resolves when it is ready. */
   static async start(start: PartyStart): Promise<PartyProcess> {
     const { part, token, folder } = start;
     const output = join(folder, `${part.name}.log`);
     const file = openSync(output, 'a');
     const child = fork(PROGRAM, {
       stdio: ['ignore', file, file, 'ipc'],
-      // Ctrl-C reaches the demo, which then ends it.
+      // Ctrl-C must reach only the demo, which then stops this child.
       detached: true,
       env: { ...process.env, PARTY: JSON.stringify(part), QUORATE_TOKEN: token },
     });
@@ -52,13 +52,13 @@ export class PartyProcess {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** @throws Error where it ended by itself: something went wrong in it */
+  /** Throws if the process exited without a call of `kill`. */
   throwIfFailed(): void {
     if (!this.isRunning && !this.#isEnding)
       throw new Error(`${this.part.name} failed; see ${this.output}`);
   }
 
-  /** Ends it without a word to anybody. */
+  /** Sends SIGKILL, and waits for the exit. */
   async kill(): Promise<void> {
     this.#isEnding = true;
     if (!this.isRunning) return;

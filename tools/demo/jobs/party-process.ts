@@ -1,5 +1,5 @@
 /**
- * A gate or a manager as a process of its own. It says where it listens to the process that started it, and ends with it.
+ * The entry point of a gate or manager process. It sends its address to the parent, and exits with the parent.
  *
  *     PARTY='{"kind":"manager","name":"manager-east-1","datacenter":"east","urls":["http://127.0.0.1:8770"]}' \
  *     QUORATE_TOKEN=… tsx tools/demo/jobs/party-process.ts
@@ -11,15 +11,15 @@ import { json } from 'node:stream/consumers';
 import { connect } from '../../../src/client/client.ts';
 import { Gate, type Submission } from './gate.ts';
 import { Manager } from './manager.ts';
-import { attend, type Party, repeat } from './party.ts';
+import { sendHeartbeats, type Party, repeat } from './party.ts';
 
-const LOOK_MS = 200;
-/** A third of the leases that it renews. */
+const POLL_MS = 200;
+/** A third of the length of a lease. */
 const RENEW_MS = 1_000;
 /** A busy machine may take long to find another leader. */
 const TIMEOUT_MS = 120_000;
 
-/** Which party a process is. */
+/** The role and the configuration of the process. */
 export type Part =
   | { readonly kind: 'gate'; readonly name: string; readonly urls: readonly string[] }
   | {
@@ -29,7 +29,7 @@ export type Part =
       readonly datacenter: string;
     };
 
-async function beGate(party: Party): Promise<void> {
+async function runGate(party: Party): Promise<void> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -42,18 +42,21 @@ async function beGate(party: Party): Promise<void> {
     const answered = take(request).catch(() => 503);
     void answered.then((status) => response.writeHead(status).end());
   });
-  await gate.stayAlive();
+  await gate.renewSession();
   process.send?.({ address });
-  await Promise.all([repeat(() => gate.stayAlive(), RENEW_MS), repeat(() => gate.look(), LOOK_MS)]);
+  await Promise.all([
+    repeat(() => gate.renewSession(), RENEW_MS),
+    repeat(() => gate.poll(), POLL_MS),
+  ]);
 }
 
-async function beManager(party: Party, datacenter: string): Promise<void> {
+async function runManager(party: Party, datacenter: string): Promise<void> {
   const manager = new Manager(party, datacenter);
   process.send?.({ address: '' });
   await Promise.all([
-    attend(party, { datacenter, role: 'manager' }),
-    repeat(() => manager.stand(), RENEW_MS),
-    repeat(() => manager.look(), LOOK_MS),
+    sendHeartbeats(party, { datacenter, role: 'manager' }),
+    repeat(() => manager.holdLock(), RENEW_MS),
+    repeat(() => manager.poll(), POLL_MS),
   ]);
 }
 
@@ -63,7 +66,7 @@ const quorate = connect(part.urls, {
   timeoutMs: TIMEOUT_MS,
 });
 process.once('disconnect', () => process.exit());
-// Whoever started it may have ended before it listened.
+// The parent may have exited before the listener was added.
 if (!process.connected) process.exit();
 const party = { name: part.name, quorate, now: Date.now };
-await (part.kind === 'gate' ? beGate(party) : beManager(party, part.datacenter));
+await (part.kind === 'gate' ? runGate(party) : runManager(party, part.datacenter));

@@ -1,11 +1,11 @@
 /**
- * What gates and managers have in common. Each looks at what the log says, does the next step, and looks again. So another
- * can go on at any moment where one was killed, and nothing has to be handed over.
+ * Code shared by gates and managers. Each polls the replicated state and performs the next step, so a successor can resume
+ * after a crash without a handover.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Client, QuorateError } from '../../../src/client/client.ts';
 
-/** Who it is, and what it may use. */
+/** The name and the dependencies of a gate or manager. */
 export interface Party {
   readonly name: string;
   readonly quorate: Client;
@@ -13,14 +13,14 @@ export interface Party {
   readonly now: () => number;
 }
 
-/** What was submitted: each workflow sends so many requests from every worker of a datacenter. */
+/** A submitted job. In each workflow, every worker of a datacenter sends `requests` requests. */
 export interface LoadTest extends Readonly<Record<string, unknown>> {
   readonly workflows: number;
   readonly requests: number;
 }
 
-/** Another party was faster or has taken over. The next look shows what is so now. */
-const OVERTAKEN: ReadonlySet<string> = new Set([
+/** The refusal codes of a lost race. They can be ignored, because the next poll reads the new state. */
+const LOST_RACE: ReadonlySet<string> = new Set([
   'already-claimed',
   'stale-token',
   'illegal-transition',
@@ -29,13 +29,13 @@ const OVERTAKEN: ReadonlySet<string> = new Set([
   'not-found',
 ]);
 
-/** Does a step that another party may have made impossible meanwhile. @returns whether it was done */
+/** Runs a step. Returns false if the step lost a race with another process. */
 export async function attempt(step: () => Promise<unknown>): Promise<boolean> {
   try {
     await step();
     return true;
   } catch (error) {
-    if (error instanceof QuorateError && OVERTAKEN.has(error.code)) return false;
+    if (error instanceof QuorateError && LOST_RACE.has(error.code)) return false;
     throw error;
   }
 }
@@ -48,8 +48,8 @@ export async function repeat(step: () => Promise<unknown>, pauseMs: number): Pro
   }
 }
 
-/** Says that a node of a datacenter is there. Never resolves; rejects when the signal is aborted. */
-export async function attend(
+/** Registers a node and sends its heartbeats. Never resolves; rejects when the signal is aborted. */
+export async function sendHeartbeats(
   { name, quorate }: Pick<Party, 'name' | 'quorate'>,
   about: { readonly datacenter: string; readonly role: 'manager' | 'worker' },
   signal?: AbortSignal,

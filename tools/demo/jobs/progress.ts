@@ -1,4 +1,4 @@
-/** How far the jobs are, folded from the stream of the log. */
+/** Tracks the progress of the jobs by subscribing to the log. */
 import type { Client } from '../../../src/client/client.ts';
 
 interface FactOfJob {
@@ -10,7 +10,7 @@ interface FactOfJob {
 /** A job in a datacenter. */
 export type Place = Pick<FactOfJob, 'job_id' | 'dc_id'>;
 
-/** How many parts end with a fact. */
+/** The amount that each type of fact adds to the count of finished parts. */
 const ENDED: Readonly<Record<string, number>> = {
   sub_workflow_registered: 0,
   sub_workflow_ended: 1,
@@ -20,10 +20,10 @@ export class Progress {
   entries = 0;
   /** Parts of workflows whose worker has reported its result. */
   parts = 0;
-  /** How many of them each job has in each datacenter. */
+  /** The number of finished parts, by job and datacenter. */
   readonly #byPlace = new Map<string, { readonly place: Place; readonly ended: number }>();
 
-  /** Rejects when it is stopped. */
+  /** Follows the log. Rejects when the signal is aborted. */
   async follow(quorate: Client, signal: AbortSignal): Promise<void> {
     for await (const { facts } of quorate.subscribe({ after: 0, signal })) {
       this.entries += 1;
@@ -31,7 +31,7 @@ export class Progress {
     }
   }
 
-  /** Where workers still have parts to do, of which they have so many in each place. */
+  /** Returns the started pairs of job and datacenter that have fewer than the given number of finished parts. */
   open(partsInPlace: number): readonly Place[] {
     const open = [...this.#byPlace.values()].filter(({ ended }) => ended < partsInPlace);
     return open.map(({ place }) => place);

@@ -1,4 +1,4 @@
-/** Where the submitter hears how its jobs ended: a small HTTP server on this machine. */
+/** The submitter's HTTP server, which receives the callbacks of finished jobs. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,9 +11,9 @@ export interface Callback extends Pick<Job, 'job_id' | 'status' | 'aggregate'> {
 }
 
 export class Receiver {
-  /** By job. */
+  /** The received callbacks, by job id. */
   readonly callbacks = new Map<string, Callback>();
-  /** Callbacks that were sent again because their gate was killed before it could note that they had arrived. */
+  /** The number of duplicate callbacks. They occur if a gate is killed before it records a delivery. */
   repeated = 0;
   readonly #keys = new Set<string>();
   readonly #server: Server;

@@ -1,7 +1,4 @@
-/**
- * The DC-manager map and all tables of jobs: as a running node answers them, and as a replay of a stopped node's directory
- * comes to them. Both have the same form, so they can be compared row by row.
- */
+/** Reads the job tables from a running node or from a replay of its log, in one form so that they can be compared. */
 import { openDirectory } from '../../../src/cli/log/sources/offline.ts';
 import type { Client, DcManager, Job, Page } from '../../../src/client/client.ts';
 import { listDcJobs, listWorkflows } from '../../../src/projections/dc-jobs/dc-job-queries.ts';
@@ -13,9 +10,9 @@ import { NO_TERM } from '../../../src/projections/state-machine/term-start.ts';
 import { type StatsStep, statsSteps } from '../../../src/projections/stats/stat-queries.ts';
 import type { Place } from './progress.ts';
 
-/** One step of measurements that holds all of them, whenever they were made. */
+/** A time range that aggregates all measurements into one step. */
 const ALWAYS = { from: 0, to: 1e13, step_ms: 1e13 };
-/** Far more than a demo has; a page holds no more. */
+/** The largest page size. A demo has far fewer rows. */
 const ROWS_MAX = 1000;
 
 export interface JobTables {
@@ -24,11 +21,11 @@ export interface JobTables {
   readonly gates: readonly unknown[];
   readonly dcJobs: readonly Place[];
   readonly workflows: readonly unknown[];
-  /** Of each job, of all workers. */
+  /** The measurements of each job, aggregated over all workers. */
   readonly measurements: readonly StatsStep[];
 }
 
-/** What one running node answers. */
+/** Reads the tables through the API of a running node. */
 export async function liveTables(node: Client): Promise<JobTables> {
   const read = async <Row>(path: string): Promise<readonly Row[]> => {
     const query = { limit: ROWS_MAX, consistency: 'linearizable' };
@@ -69,7 +66,7 @@ export interface ReplayedTables {
   readonly tables: JobTables;
 }
 
-/** What the log in a directory comes to, folded from its first entry to the one at `until`. */
+/** Replays the log in a directory up to the index `until`, and returns the resulting tables. */
 export async function replayedTables(directory: string, until: number): Promise<ReplayedTables> {
   const source = await openDirectory(directory, 'main');
   try {
@@ -95,11 +92,11 @@ function tablesIn(tables: ReadonlyTables, index: number): JobTables {
     workflows: dcJobs.flatMap((place) => listWorkflows(tables, { ...page, ...place }).rows),
     measurements: jobs.flatMap(({ job_id }) => statsSteps(tables, { job_id, ...ALWAYS }) ?? []),
   };
-  // As an answer has them.
+  // Convert through JSON to match the API's responses.
   return JSON.parse(JSON.stringify(all)) as JobTables;
 }
 
-/** Claims of managers have no deadline, so the time of the question makes no difference. */
+/** The claims of managers have no deadline, so any time will do. */
 function momentAt(index: number): Moment {
   const term = { term: 0, term_start: NO_TERM };
   return { index, at: 0, token: index, rules: RULES_VERSION, data: undefined, ...term };

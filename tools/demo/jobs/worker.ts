@@ -1,17 +1,17 @@
 /**
- * A simulated worker of load tests. It hears of its parts from the log, makes its requests, and says how far it is. Its own
- * ledger is what the results of the jobs are compared with at the end.
+ * A simulated load-test worker. It reads its assignments from the log, simulates requests and reports progress. At the
+ * end, the results of the jobs are compared with its own counts.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, LogEntry, Measuring } from '../../../src/client/client.ts';
 import { between, type Random } from '../../../test/support/random.ts';
 import { type Made, sumOf } from './manager.ts';
-import { attend } from './party.ts';
+import { sendHeartbeats } from './party.ts';
 
-/** Progress reports of a part. */
+/** The number of progress reports for each part. */
 const STEPS = 3;
 const STEP_MS = { least: 80, most: 250 };
-/** One of so many requests fails. */
+/** On average, one request in this many fails. */
 const FAILURES = 50;
 const LATENCY_MS = { least: 5, most: 80 };
 
@@ -23,19 +23,19 @@ interface WorkerOptions {
   readonly signal: AbortSignal;
 }
 
-interface WorkflowPlace {
+interface WorkflowKey {
   readonly job_id: string;
   readonly dc_id: string;
   readonly workflow_id: string;
 }
 
-interface FactOfPart extends WorkflowPlace {
+interface FactOfPart extends WorkflowKey {
   readonly type: string;
   readonly worker_id?: string;
 }
 
 export class Worker {
-  /** By job. */
+  /** The request counts, by job id. */
   readonly ledger = new Map<string, Made>();
   readonly #options: WorkerOptions;
   readonly #latencies: Measuring;
@@ -47,16 +47,16 @@ export class Worker {
     this.#latencies = options.quorate.measure(options.name);
   }
 
-  /** Rejects when it is stopped. */
+  /** Sends heartbeats and runs assigned parts. Rejects when the signal is aborted. */
   async run(): Promise<void> {
     const { datacenter, signal } = this.#options;
     await Promise.all([
-      attend(this.#options, { datacenter, role: 'worker' }, signal),
+      sendHeartbeats(this.#options, { datacenter, role: 'worker' }, signal),
       this.#follow(),
     ]);
   }
 
-  /** Writes the measurements that it still has. Idempotent. */
+  /** Flushes the buffered measurements. Idempotent. */
   finish(): Promise<void> {
     return this.#latencies.stop();
   }
@@ -65,11 +65,11 @@ export class Worker {
     const { quorate, signal } = this.#options;
     const types = ['register_workflow', 'register_sub_workflow'];
     for await (const entry of quorate.subscribe({ after: 0, types, signal }))
-      for (const fact of entry.facts) await this.#hear(fact as unknown as FactOfPart, entry);
+      for (const fact of entry.facts) await this.#handleFact(fact as unknown as FactOfPart, entry);
   }
 
-  /** Facts say what became true, so a command that was repeated or refused starts nothing. */
-  async #hear(fact: FactOfPart, { data }: LogEntry): Promise<void> {
+  /** Reacts to facts instead of commands, so that a repeated or refused command starts no work. */
+  async #handleFact(fact: FactOfPart, { data }: LogEntry): Promise<void> {
     const { type, worker_id, job_id, dc_id, workflow_id } = fact;
     const key = [job_id, dc_id, workflow_id].join(' ');
     if (type === 'workflow_registered')
@@ -78,7 +78,7 @@ export class Worker {
       await this.#load({ job_id, dc_id, workflow_id }, this.#requests.get(key)!);
   }
 
-  async #load(place: WorkflowPlace, requests: number): Promise<void> {
+  async #load(place: WorkflowKey, requests: number): Promise<void> {
     const { name: worker_id, quorate, random, signal } = this.#options;
     const part = { ...place, worker_id };
     let made: Made = { completed: 0, failed: 0 };

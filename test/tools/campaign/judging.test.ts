@@ -27,7 +27,7 @@ const lines = (token: number): string =>
     .map((line) => `${JSON.stringify(line)}\n`)
     .join('');
 
-test('histories that were kept are judged again, each by itself', async () => {
+test('saved histories are checked separately', async () => {
   const directory = await temporaryDirectory();
   await writeFile(join(directory, 'history.ndjson'), lines(7));
   await writeFile(join(directory, 'history-2.ndjson'), lines(6));
@@ -37,6 +37,6 @@ test('histories that were kept are judged again, each by itself', async () => {
   expect(second?.breaches).toEqual([expect.stringMatching(/^lock\/x: no order/)]);
 });
 
-test('where nothing was kept, that is said', async () => {
+test('a directory without a history is an error', async () => {
   await expect(judgeAgain(await temporaryDirectory())).rejects.toThrow('there is no history in');
 });

@@ -1,6 +1,6 @@
 /**
- * What an attempt is asked to try, and how it tells what came of it: a line of JSON before each thing that it
- * tries, since it may not come back from it, and one at the end.
+ * The protocol of an attempt process. It prints a line of JSON before each check, so that a hang can be attributed, and a
+ * final line with the result.
  */
 import type { Catcher } from './catchers.ts';
 
@@ -12,23 +12,23 @@ export interface Tries {
 export interface Attempt {
   /** Scenarios that fail. */
   readonly scenarios: readonly string[];
-  /** The first seed that fails, and the law that it breaks; undefined: none does. */
+  /** The first seed that failed and the invariant that it violated, if any. */
   readonly seed?: number;
   readonly law?: string;
 }
 
 export type Line = { readonly trying: Catcher } | { readonly found: Attempt };
 
-export function say(line: Line): void {
+export function printLine(line: Line): void {
   console.log(JSON.stringify(line));
 }
 
-export function trying(catcher: Catcher): void {
-  say({ trying: catcher });
+export function announce(catcher: Catcher): void {
+  printLine({ trying: catcher });
 }
 
-/** The last line that is whole says it, however the attempt ended; undefined: it said nothing. */
-export function lastOf(said: string): Line | undefined {
+/** Parses the last complete line of output. Returns undefined if there is none. */
+export function parseLastLine(said: string): Line | undefined {
   const last = said.split('\n').at(-2);
   return last === undefined ? undefined : (JSON.parse(last) as Line);
 }

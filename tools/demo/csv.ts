@@ -6,11 +6,11 @@ import { readFile } from 'node:fs/promises';
 import { CsvError, type Options, parse } from 'csv-parse/sync';
 import { findUndecodableLine, textOf } from '../../src/config/text-file.ts';
 
-/** The trace cannot be used as it is; the message says where and why. */
+/** An invalid trace. The message gives the location and the reason. */
 export class TraceFault extends Error {}
 
 const SEPARATORS = [',', ';', '\t', '|'] as const;
-/** A header further down is none. */
+/** The header must be within this many rows of the start. */
 const TITLES_MAX = 20;
 
 interface Line {
@@ -20,9 +20,9 @@ interface Line {
 
 /** @throws TraceFault where the file lacks one of the columns */
 export async function rowsOf(file: string, columns: readonly string[]): Promise<readonly Row[]> {
-  const text = decoded(file, await readFile(file).catch(unreadable));
+  const text = decode(file, await readFile(file).catch(unreadable));
   if (text.trim() === '') throw new TraceFault(`${file}:1: the file is empty; export it again`);
-  const [header, ...lines] = headed(file, text, columns);
+  const [header, ...lines] = readFromHeader(file, text, columns);
   if (lines.length === 0)
     throw new TraceFault(`${file}:${header!.number}: no rows below the header; add at least one`);
   const names = header!.cells.map(nameOf);
@@ -31,7 +31,7 @@ export async function rowsOf(file: string, columns: readonly string[]): Promise<
     throw new TraceFault(
       `${file}:${header!.number}: two columns are called ${twice}; remove one of them`,
     );
-  // Every row may end with a separator. In a single row, a cell too many means that `96,000` has moved the others.
+  // A trailing separator is allowed if every row has it. Otherwise an extra cell suggests an unquoted `96,000`.
   const width = lines.reduce((least, { cells }) => Math.min(least, cells.length), Infinity);
   return lines.map(({ cells, number }) => {
     const place = `${file}:${number}`;
@@ -45,7 +45,7 @@ export async function rowsOf(file: string, columns: readonly string[]): Promise<
   });
 }
 
-/** Rows pasted twice name the same thing twice. @throws TraceFault with both places */
+/** Returns the rows. Throws with both locations if two rows have the same name in `column`. */
 export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
   const places = new Map<string, string>();
   for (const row of rows) {
@@ -60,21 +60,21 @@ export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
   return rows;
 }
 
-function decoded(file: string, bytes: Buffer): string {
+function decode(file: string, bytes: Buffer): string {
   const line = findUndecodableLine(bytes);
   if (line === undefined) return textOf(bytes);
   throw new TraceFault(`${file}:${line}: the text is not UTF-8; save it as "CSV UTF-8"`);
 }
 
-function unreadable(fault: Error): never {
-  throw new TraceFault(`the trace cannot be read: ${fault.message}; check the path`);
+function unreadable(error: Error): never {
+  throw new TraceFault(`the trace cannot be read: ${error.message}; check the path`);
 }
 
-/** The lines of a file from its header on: the separator is the one that gives all columns. */
-function headed(file: string, text: string, columns: readonly string[]): readonly Line[] {
+/** Returns the header and the lines after it, using the first separator that yields all columns. */
+function readFromHeader(file: string, text: string, columns: readonly string[]): readonly Line[] {
   let nearest: readonly string[] = columns;
   for (const delimiter of SEPARATORS) {
-    // With the wrong separator, quotes stand in the middle of cells.
+    // Parse leniently, because a wrong separator leaves quotes in the middle of cells.
     const first = linesOf(file, text, {
       delimiter,
       to: TITLES_MAX,
@@ -100,7 +100,7 @@ function linesOf(file: string, text: string, options: Options): readonly Line[] 
     const records = parse(text, {
       ...options,
       bom: true,
-      // Files that were put together have several.
+      // Concatenated files may mix line endings.
       record_delimiter: ['\r\n', '\n', '\r'],
       info: true,
       trim: true,
@@ -121,7 +121,7 @@ function linesOf(file: string, text: string, options: Options): readonly Line[] 
   }
 }
 
-/** `CPU milli` is `cpu_milli`. */
+/** Normalizes a column title, such as `CPU milli` to `cpu_milli`. */
 function nameOf(cell: string): string {
   return cell
     .trim()
@@ -129,14 +129,14 @@ function nameOf(cell: string): string {
     .replaceAll(/[\s-]+/g, '_');
 }
 
-/** Digits, with one or two zeros behind a point: `96.000` is 96 000 in some countries. */
+/** An integer with an optional `.0` or `.00`. `96.000` is rejected, because it means 96 000 in some countries. */
 const PLAIN = /^\d+(?:\.00?)?$/;
 const SCIENTIFIC = /^\d\.(\d+)E\+?(\d+)$/i;
 const SUMS = /^(?:grand |sub)?(?:totals?|sum|summe|gesamt|average|mean)(?:$|[\s:])/i;
-/** As the service takes them for work and nodes. */
+/** The syntax that the service accepts for the ids of items and nodes. */
 const NAME = /^[A-Za-z0-9._:-]{1,128}$/;
 
-/** Whether a number such as `9.6000E+04` has all digits that it stands for. */
+/** Returns whether a number in scientific notation, such as `9.6000E+04`, spells out all its integer digits. */
 function isExact(text: string): boolean {
   const [, decimals = '', exponent = 'none'] = SCIENTIFIC.exec(text) ?? [];
   return decimals.length >= Number(exponent);
@@ -169,7 +169,7 @@ export class Row {
     return value;
   }
 
-  /** `1.234` and `1,234` mean different numbers to different people, and `1.29E+07` was rounded by a spreadsheet. */
+  /** Parses an integer. Rejects ambiguous forms such as `1.234` and `1,234`, and rounded ones such as `1.29E+07`. */
   integer(column: string, most = Number.MAX_SAFE_INTEGER): number {
     const text = this.text(column);
     const value = PLAIN.test(text) || isExact(text) ? Number(text) : Number.NaN;

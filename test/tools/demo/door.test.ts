@@ -71,7 +71,7 @@ test('a command is proposed by its name, unless it has a route of its own', asyn
   expect(paths).toEqual(['/v1/commands', '/v1/work/claim']);
 });
 
-test('a refusal is an answer', async () => {
+test('a refusal is returned, not thrown', async () => {
   const url = await served((_request, response) => {
     response.statusCode = 409;
     response.end(JSON.stringify({ code: 'stale-token', detail: 'bob holds w', index: 8 }));
@@ -81,7 +81,7 @@ test('a refusal is an answer', async () => {
   expect([ledger.refused, ledger.size]).toEqual([1, 1]);
 });
 
-test('the next applied command is one that was sent after the moment, not one that was under way', async () => {
+test('appliedAfter ignores commands that were sent earlier', async () => {
   const waiting: ServerResponse[] = [];
   const url = await served((request, response) => {
     if (waiting.length === 0) waiting.push(response);
