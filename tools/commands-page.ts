@@ -4,7 +4,6 @@ import {
   type JsonSchema,
   JsonSchemas,
   valuesOf,
-  withDescription,
 } from '../src/api/openapi/json-schemas.ts';
 import { COMMON_GROUP_PROJECTIONS } from '../src/projections/groups/group-projections.ts';
 import type { CommandRule, Projection } from '../src/projections/state-machine/projection.ts';
@@ -66,7 +65,7 @@ function proposerOf({ origin, role, since }: CommandRule): string {
 function rowsIn({ properties = {}, required = [] }: JsonSchema, path = ''): readonly string[] {
   return Object.entries(properties).flatMap(([name, schema]) => {
     const field = `${path}${name}`;
-    const { description = '' } = withDescription(name, schema);
+    const { description = '' } = schema;
     const cells = [`\`${field}\``, valueOf(schema, required.includes(name)), description];
     return [`| ${cells.map(cellOf).join(' | ')} |`, ...rowsWithin(schema, field)];
   });

@@ -1,8 +1,6 @@
 /** Deadlines that an AbortSignal can cancel. */
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
-export { sleep as pause } from '../../base/sleep.ts';
-
 /** The abort reason when a deadline expires. */
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { buildServer } from '../../../src/api/server/server.ts';
 import type { ServedNode } from '../../../src/api/state/served-node.ts';
-import { pause } from '../../../src/client/connection/deadlines.ts';
+import { sleep } from '../../../src/base/sleep.ts';
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { BOUNDS, timingOf } from '../../../src/protocols/raft/timing.ts';
 import { Chance } from '../../../test/support/simulation/raft-core/chance.ts';
@@ -87,7 +87,7 @@ export class SimulatedService implements Service {
   }
 
   async restart(): Promise<void> {
-    await pause(this.environment.clock, LOAD_MS);
+    await sleep(this.environment.clock, LOAD_MS);
     for (const node of this.#nodes) if (!node.isUp) node.start();
     await this.#leader();
   }
@@ -116,7 +116,7 @@ export class SimulatedService implements Service {
       const [id, ...others] = new Set(this.#nodes.map(({ running }) => running?.main.leader));
       const leader = this.#nodes.find((node) => node.id === id && others.length === 0);
       if (leader !== undefined) return leader;
-      await pause(this.environment.clock, POLL_MS);
+      await sleep(this.environment.clock, POLL_MS);
     }
     throw new Error(`a node failed: ${this.faults.join('; ')}`);
   }

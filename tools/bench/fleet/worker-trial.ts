@@ -8,7 +8,7 @@
  * All workers have the same list of addresses, with the leader first. So one node serves them all, and its death makes
  * them all reconnect at once.
  */
-import { pause } from '../../../src/client/connection/deadlines.ts';
+import { sleep } from '../../../src/base/sleep.ts';
 import type { Environment } from '../../../src/client/connection/environment.ts';
 import { Workforce } from './workforce.ts';
 
@@ -179,7 +179,7 @@ export class WorkerTrial {
   }
 
   #pause(milliseconds: number): Promise<void> {
-    return pause(this.#service.environment.clock, milliseconds);
+    return sleep(this.#service.environment.clock, milliseconds);
   }
 
   get #now(): number {
