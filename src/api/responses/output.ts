@@ -1,8 +1,10 @@
 /** Schemas for the output and the progress of attempts. Neither enters the log. */
 import { z } from 'zod';
-import { COUNT, IDENTIFIER, TIME, TOKEN } from '../../projections/state-machine/fields.ts';
+import { COUNT, TIME, TOKEN } from '../../projections/state-machine/fields.ts';
 import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { PROGRESS_ITEMS_MAX, PROGRESS_MESSAGE_MAX } from '../../base/work-progress.ts';
+import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
+import { WORK_COLUMNS } from '../../projections/work-queue/items/work-row.ts';
 
 /** The maximum length of the text that a worker sends at a time. */
 const TEXT_LENGTH_MAX = 256 * 1024;
@@ -28,7 +30,7 @@ export const WorkProgress = z
 export type WorkProgress = z.output<typeof WorkProgress>;
 
 export const PROGRESS_REPORT = z.strictObject({
-  work_id: IDENTIFIER,
+  work_id: WORK_ID,
   token: TOKEN,
   fraction: FRACTION.default(null),
   message: MESSAGE.default(''),
@@ -56,7 +58,7 @@ export type OutputPosition = z.output<typeof OutputPosition>;
 
 export const WorkOutput = z
   .object({
-    work_id: z.string(),
+    work_id: WORK_COLUMNS.work_id,
     status: z.enum(STATUSES).nullable().describe('Null if the item was purged or dropped.'),
     attempts: COUNT.describe('The number of attempts that have begun.'),
     attempt: COUNT.describe('The attempt that the text is of.'),
@@ -79,7 +81,7 @@ export const WorkOutput = z
 export type WorkOutput = z.output<typeof WorkOutput>;
 
 export const OutputRead = z.object({
-  work_id: IDENTIFIER,
+  work_id: WORK_ID,
   added_at: TIME.describe('Tells the item from others that had its id.'),
   token: TOKEN,
   offset: COUNT.describe('The first byte to send.'),

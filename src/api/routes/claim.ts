@@ -50,6 +50,7 @@ import {
   type Write,
   WRITE_PROBLEMS,
 } from '../endpoint/write.ts';
+import { KEPT_CLAIMS_SINCE } from '../../projections/work-queue/holders/kept-claims.ts';
 
 const RULE = ruleOf('claim_work');
 const ANYTHING = CLAIM_FILTER.parse({});
@@ -67,7 +68,7 @@ const BODY = z.strictObject({
 const BODY_2 = BODY.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 });
 
 function bodySchemaOf({ node }: RequestContext): typeof BODY {
-  return rulesInForce(node.main.machine.tables) < 3 ? BODY_2 : BODY;
+  return rulesInForce(node.main.machine.tables) < KEPT_CLAIMS_SINCE ? BODY_2 : BODY;
 }
 
 async function claim(serving: RequestContext, incoming: EndpointRequest): Promise<Reply> {

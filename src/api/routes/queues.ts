@@ -1,12 +1,12 @@
 /** HTTP endpoints that read, configure, pause, resume and purge queues. */
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
-import { Queue, QueuePage, WorkPurged } from '../responses/work.ts';
-import { listQueues, queueView } from '../../projections/work-queue/queries.ts';
+import { QueuePage, WorkPurged } from '../responses/work.ts';
+import { listQueues, Queue, queueView } from '../../projections/work-queue/queries.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { notFound, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
+import { QUEUE_NAME } from '../../projections/work-queue/items/work-item.ts';
 
 const ENDPOINTS: readonly Endpoint[] = [
   query({
@@ -24,7 +24,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     operation: 'getQueue',
     summary: 'Get a queue.',
     response: Queue,
-    params: { queue: IDENTIFIER },
+    params: { queue: QUEUE_NAME },
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ group, params }) => {

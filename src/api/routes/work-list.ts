@@ -17,6 +17,7 @@ import { notFound, now, query } from '../endpoint/query.ts';
 import { pageOf } from '../responses/parts.ts';
 import { WorkPage } from '../responses/work.ts';
 import { withProgress } from '../state/live-work.ts';
+import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
 
 const STATUS_LIST = z
   .string()
@@ -36,7 +37,7 @@ export const WORK_FILTERS = {
     'Only items in these statuses, with commas between them. Groups: `waiting` (scheduled, pending), `held` (claimed, running), `ended`, `failures` (failed, timeout, dead). `claimed` also finds running items whose holder has not called `start`.',
   ),
   queue: IDENTIFIER.optional().describe('Only items of this queue.'),
-  holder: IDENTIFIER.optional(),
+  holder: IDENTIFIER.optional().describe('Only items that this node holds.'),
   claimed_by: IDENTIFIER.optional().describe(
     'Only items that this machine holds, or held when they ended.',
   ),
@@ -92,7 +93,7 @@ export const LIST_DEPENDENCIES = query({
     id: 'WorkDependencyPage',
     description: 'A page of dependencies, in the order of `depends_on`.',
   }),
-  params: { work_id: IDENTIFIER },
+  params: { work_id: WORK_ID },
   query: LIST,
   consistency: 'linearizable',
   problems: ['not-found'],

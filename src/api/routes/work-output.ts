@@ -10,7 +10,6 @@
  * ```
  */
 import type { Milliseconds } from '../../base/time.ts';
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { WORK } from '../../projections/work-queue/items/work-table.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { STOPPING } from '../endpoint/call-router.ts';
@@ -22,6 +21,7 @@ import type { Relayed } from '../state/live-work.ts';
 import { problem } from '../wire/problem.ts';
 import { afterAttempt, causeOf, outputProblem, TRIMMED } from './output-problems.ts';
 import { type Attempt, type Claim, findAttempt } from './work-attempts.ts';
+import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
 
 /** The longest time for which a worker holds a request. It bounds what a reader that has left still costs. */
 const HOLD_MS: Milliseconds = 10_000;
@@ -29,7 +29,7 @@ const HOLD_MS: Milliseconds = 10_000;
 const PATIENCE_MS: Milliseconds = 2_500;
 const RETRY_MS: Milliseconds = 250;
 
-const PARAMS = { work_id: IDENTIFIER };
+const PARAMS = { work_id: WORK_ID };
 
 const QUERY = {
   attempt: COUNT.optional().describe(

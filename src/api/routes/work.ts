@@ -1,8 +1,7 @@
 /** HTTP endpoints that add, list and claim work items and report their results. */
 import { randomUUID } from 'node:crypto';
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
-import { WorkAdded, WorkChanged, WorkExtended, WorkItem, WorkStats } from '../responses/work.ts';
-import { workStats, workView } from '../../projections/work-queue/queries.ts';
+import { WorkAdded, WorkChanged, WorkExtended, WorkItem } from '../responses/work.ts';
+import { WorkStats, workStats, workView } from '../../projections/work-queue/queries.ts';
 import { explainWork } from '../../projections/why/explain.ts';
 import { WorkExplanation } from '../../projections/why/explanation.ts';
 import type { ProblemCode } from '../wire/problem.ts';
@@ -15,6 +14,7 @@ import { withStrictChecks, requireBody } from '../endpoint/strict-request.ts';
 import { notFound, now, query, resourceOr404 } from '../endpoint/query.ts';
 import { onlyItemOf } from '../endpoint/wrapping.ts';
 import { command } from '../endpoint/write.ts';
+import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
 
 const ADDED = ['exists', 'unique-conflict', 'unknown-dependency', 'dependency-cycle'] as const;
 const HELD = ['not-found', 'stale-token', 'illegal-transition'] as const;
@@ -51,7 +51,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     operation: 'getWork',
     summary: 'Get an item of work.',
     response: WorkItem,
-    params: { work_id: IDENTIFIER },
+    params: { work_id: WORK_ID },
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ serving, group, params, incoming }) => {
@@ -70,7 +70,7 @@ const ENDPOINTS: readonly Endpoint[] = [
     operation: 'explainWork',
     summary: 'Explain why an item waits, and what would let it start.',
     response: WorkExplanation,
-    params: { work_id: IDENTIFIER },
+    params: { work_id: WORK_ID },
     consistency: 'linearizable',
     problems: ['not-found'],
     reply: ({ serving, group, params: { work_id } }) => {

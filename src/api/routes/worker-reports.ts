@@ -22,7 +22,7 @@ import {
 } from '../responses/output.ts';
 import { problem } from '../wire/problem.ts';
 
-const PARAMS = z.object({ node_id: IDENTIFIER });
+const PARAMS = z.object({ node_id: IDENTIFIER.describe('The machine of the worker.') });
 
 interface MachineCall<Body> {
   readonly serving: RequestContext;

@@ -11,30 +11,34 @@ export const LABEL = z.string().regex(/^[\x21-\x7e]{1,128}$/);
 /** An amount in thousandths of a CPU, of a GPU, or of the power of an H100. */
 export const MILLI = z.int().min(0).max(1_000_000_000);
 
+export const CPU_MILLI = MILLI.describe('CPU in thousandths of a core.');
+export const MEMORY_MIB = z.int().min(0).max(1_000_000_000).describe('Memory in MiB.');
+export const GPUS = z.int().min(0).max(1024).describe('The number of whole GPUs.');
+/** A share of one GPU, in thousandths. */
+export const GPU_SHARE = z.int().min(0).max(1000);
+
 const CLAIM_MAX = 100;
+export const LABELS = z.array(LABEL).max(LIST_MAX);
+export const IDENTIFIERS = z.array(IDENTIFIER).max(LIST_MAX);
 
 export const CLAIM_FILTER = z.strictObject({
-  queues: z.array(IDENTIFIER).min(1).max(LIST_MAX).default(['default']),
-  /** Accepted work types, or null to accept any type. */
-  work_types: z.array(LABEL).max(LIST_MAX).nullable().default(null),
-  capabilities: z.array(LABEL).max(LIST_MAX).default([]),
-  /**
-   * The worker's GPUs, or null if it has none. `count` GPUs are completely free, unless `milli`, the free share of the
-   * least used GPU, is below 1000.
-   */
+  queues: IDENTIFIERS.min(1).default(['default']).describe('The queues to claim from.'),
+  work_types: LABELS.nullable().default(null).describe('The kinds of work to claim; null: any.'),
+  capabilities: LABELS.default([]).describe('Labels that the worker has and an item can require.'),
   gpu: z
     .strictObject({
-      model: GPU_MODEL,
-      count: z.int().min(0).max(1024).default(1),
-      milli: z.int().min(0).max(1000).default(1000),
+      model: GPU_MODEL.describe('The GPU model, such as `H100`.'),
+      count: GPUS.default(1).describe('The number of GPUs that are free, if `milli` is 1000.'),
+      milli: GPU_SHARE.default(1000).describe('The free share of the best GPU, in thousandths.'),
     })
     .nullable()
-    .default(null),
-  /** Free CPU and memory. If null, the worker is offered only items that require neither. */
+    .default(null)
+    .describe('The GPUs of the worker; null: none.'),
   resources: z
-    .strictObject({ cpu_milli: MILLI, memory_mib: z.int().min(0).max(1_000_000_000) })
+    .strictObject({ cpu_milli: CPU_MILLI, memory_mib: MEMORY_MIB })
     .nullable()
-    .default(null),
-  max: z.int().min(1).max(CLAIM_MAX).default(1),
+    .default(null)
+    .describe('Free CPU and memory. Without it, only items that require neither are offered.'),
+  max: z.int().min(1).max(CLAIM_MAX).default(1).describe('The most items to claim.'),
 });
 export type ClaimFilter = Readonly<z.output<typeof CLAIM_FILTER>>;

@@ -11,11 +11,14 @@
  * and separators.
  */
 import { z } from 'zod';
-import { refuse } from '../state-machine/outcome.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { CHANGED_INDEX, COUNT } from '../state-machine/fields.ts';
+import { refuseFor } from '../state-machine/outcome.ts';
 import { command, projection, type ReadonlyTables } from '../state-machine/projection.ts';
 import { rulesInForce } from '../state-machine/rules.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { defineTable } from '../tables/define-table.ts';
 
+const DRIVER_NAMES_SINCE = 2;
 export const UNKNOWN_POWER_MILLI = 100;
 /** Maximum number of models whose power an operator can set. Further models are refused with `backpressure`. */
 const GPU_POWER_ROWS_MAX = 1000;
@@ -41,26 +44,33 @@ const DEFAULT_POWER_MILLI: ReadonlyMap<string, number> = new Map([
   ['G1', 200],
 ]);
 
-interface GpuPowerRow {
-  readonly model: string;
-  readonly power_milli: number;
-  readonly changed_index: number;
-}
-
-const GPU_POWER: TableDefinition<GpuPowerRow> = {
-  name: 'gpu_power',
-  key: (row) => row.model,
-  columns: ['model', 'power_milli', 'changed_index'],
-};
-
 /** A model name as drivers report it: printable ASCII, including spaces. */
 export const GPU_MODEL = z.string().regex(/^[\x20-\x7e]{1,128}$/);
 
-type Facts = {
-  readonly type: 'gpu_power_set';
-  readonly model: string;
-  readonly power_milli: number;
-};
+const GPU_POWER = defineTable({
+  name: 'gpu_power',
+  key: (row) => row.model,
+  columns: {
+    model: GPU_MODEL.describe('The GPU model, such as `H100`.'),
+    power_milli: COUNT.max(POWER_MILLI_MAX).describe(
+      'The power of one GPU, in thousandths of an H100.',
+    ),
+    changed_index: CHANGED_INDEX,
+  },
+});
+
+const SETTING = GPU_POWER.schema.omit({ changed_index: true });
+
+const FACTS = { gpu_power_set: fact('An operator set the power of a GPU model.', SETTING.shape) };
+type Facts = FactOf<typeof FACTS>;
+
+const REFUSALS = {
+  tooMany: {
+    code: 'backpressure',
+    detail: 'too many GPU models',
+    remedy: 'use the name of a model that is ranked already',
+  },
+} as const;
 
 /** Vendor and product family names, which drivers put before the model. */
 const VENDORS = /^(?:(?:NVIDIA|AMD|Intel|GeForce|Tesla|Quadro|Radeon|Instinct)[ _-]+)+/i;
@@ -101,7 +111,7 @@ export function gpuKeys(tables: ReadonlyTables, model: string): ReadonlySet<stri
 }
 
 function readModel(tables: ReadonlyTables, model: string): Model {
-  const spelling = rulesInForce(tables) < 2 ? 'exact' : 'plain';
+  const spelling = rulesInForce(tables) < DRIVER_NAMES_SINCE ? 'exact' : 'plain';
   const known = KNOWN_NAMES[spelling];
   const found = known.get(model);
   if (found !== undefined) return found;
@@ -209,24 +219,19 @@ export const gpuPowers = projection<Facts>({
       summary: 'Set the power of a GPU model, in thousandths of an H100.',
       role: 'operator',
       traffic: 'control',
-      schema: z.object({
-        model: GPU_MODEL,
-        power_milli: z
-          .int()
-          .min(0)
-          .max(POWER_MILLI_MAX)
-          .describe('The power of one GPU, in thousandths of an H100.'),
-      }),
+      schema: SETTING,
       changed: (tables, { model }) => tables.of(GPU_POWER).get(model)?.changed_index ?? 0,
       decide: (ctx, { model, power_milli }) => {
         const powers = ctx.tables.of(GPU_POWER);
         if (powers.size >= GPU_POWER_ROWS_MAX && !powers.has(model))
-          return refuse('backpressure', 'too many GPU models', { limit: GPU_POWER_ROWS_MAX });
+          return refuseFor(REFUSALS.tooMany, { limit: GPU_POWER_ROWS_MAX });
         ctx.emit<Facts>({ type: 'gpu_power_set', model, power_milli });
         return undefined;
       },
     }),
   },
+  facts: FACTS,
+  refusals: REFUSALS,
   folds: {
     gpu_power_set: (tables, { model, power_milli }, moment) =>
       tables.of(GPU_POWER).put({ model, power_milli, changed_index: moment.token }),

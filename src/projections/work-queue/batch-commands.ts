@@ -5,8 +5,7 @@ import type { Refusal } from '../state-machine/outcome.ts';
 import { command, type Decision, type RuleContext } from '../state-machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';
 import { refuseTransition } from './holder-commands.ts';
-import { cancelWork, retryWork } from './operator-commands.ts';
-import { TEXT, WORK_ITEM } from './items/work-item.ts';
+import { CANCELLATION, cancelWork, RETRY, retryWork } from './operator-commands.ts';
 import { hasStatus } from './items/work-search.ts';
 import { STATUSES, WORK } from './items/work-table.ts';
 
@@ -48,9 +47,7 @@ export const batchCommands = {
     role: 'operator',
     traffic: 'control',
     since: 3,
-    schema: SELECTED.extend({
-      excluded_nodes: WORK_ITEM.shape.excluded_nodes.removeDefault().nullable().default(null),
-    }),
+    schema: SELECTED.extend({ excluded_nodes: RETRY.shape.excluded_nodes }),
     decide: (ctx, { excluded_nodes, ...selected }) =>
       decideEach(ctx, selected, (work_id) => retryWork(ctx, { work_id, excluded_nodes })),
   }),
@@ -60,7 +57,7 @@ export const batchCommands = {
     traffic: 'control',
     whenFull: 'accept',
     since: 3,
-    schema: SELECTED.extend({ reason: TEXT.default('') }),
+    schema: SELECTED.extend({ reason: CANCELLATION.shape.reason }),
     decide: (ctx, { reason, ...selected }) =>
       decideEach(ctx, selected, (work_id) => cancelWork(ctx, { work_id, reason })),
   }),

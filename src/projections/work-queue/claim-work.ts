@@ -5,7 +5,9 @@
  * A claim by filter first activates the scheduled items that are due in its queues, so that a late duty does not hide
  * work. A claim by id grants that item or nothing.
  */
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { z } from 'zod';
+import { COUNT, IDENTIFIER } from '../state-machine/fields.ts';
+import { type Refusal, refuse, refuseFor } from '../state-machine/outcome.ts';
 import type { Decision, Moment, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { realTime } from '../state-machine/real-time.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
@@ -17,7 +19,7 @@ import { expire } from './duties.ts';
 import { emitWorkFact } from './facts.ts';
 import { openQueues, queueRow } from './items/queues.ts';
 import {
-  type Capacity,
+  CAPACITY,
   recordReservation,
   ReservingSearch,
   searchFor,
@@ -44,6 +46,9 @@ import {
   type WorkRow,
   workRow,
 } from './items/work-table.ts';
+import { LEASE_SECONDS_MAX } from './items/work-item.ts';
+import { CLAIM_FIELDS } from './items/work-row.ts';
+import { CLAIM_PROCESSES } from './holders/claim-processes.ts';
 
 /** The maximum number of due items that a claim activates per queue. The `activate_work` duty handles the rest. */
 const ACTIVATED_MAX = 100;
@@ -53,33 +58,62 @@ const ACTIVATED_MAX = 100;
  * limit is the last one granted.
  */
 const CLAIM_BYTES_MAX = 4 * 1024 * 1024;
+const CLAIM_BYTES_SINCE = 2;
 
 const ANYTHING = CLAIM_FILTER.parse({});
 
-export interface ClaimRequest {
-  readonly node_id: string;
-  /** The item to claim, or null to claim the next items that match the filter. */
-  readonly work_id: string | null;
-  /**
-   * If null while `work_id` is set, the item's requirements are not checked. Its target and excluded nodes still apply.
-   */
-  readonly filter: ClaimFilter | null;
-  readonly lease_seconds: number;
-  /** See `kept-claims.ts`. */
-  readonly keep_lease?: boolean | undefined;
-  /** See `reservations.ts`. */
-  readonly capacity?: Capacity | undefined;
-}
+export const LEASE_SECONDS = z.int().min(1).max(LEASE_SECONDS_MAX);
 
-/** The result for one claimed item. The item's fields are in the work table. */
-export interface Claim {
-  readonly work_id: string;
-  readonly token: number;
-  /** The attempt number, starting at 1. */
-  readonly attempt: number;
-  /** The end of the lease, in milliseconds since the epoch. */
-  readonly deadline_at: number;
-}
+export const CLAIM_REQUEST = z.object({
+  node_id: IDENTIFIER.describe('The node that claims.'),
+  work_id: IDENTIFIER.nullable().default(null).describe('The item to claim; null: the next ones.'),
+  filter: CLAIM_FILTER.nullable()
+    .default(null)
+    .describe(
+      'The items that the worker can take. With `work_id` and no filter, `requires` is not checked.',
+    ),
+  lease_seconds: LEASE_SECONDS.default(60).describe('The length of the lease in seconds.'),
+  process: CLAIM_PROCESSES.schema.shape.process.optional(),
+  keep_lease: z
+    .boolean()
+    .optional()
+    .describe('The claim lasts as long as its lease, even if the machine is found dead.'),
+  capacity: CAPACITY.optional(),
+});
+export type ClaimRequest = Readonly<z.output<typeof CLAIM_REQUEST>>;
+
+export const Claim = z
+  .object({
+    work_id: CLAIM_FIELDS.work_id,
+    token: CLAIM_FIELDS.token,
+    attempt: COUNT.describe('The number of this attempt, from 1.'),
+    deadline_at: CLAIM_FIELDS.deadline_at,
+  })
+  .meta({ id: 'Claim', description: 'The grant of one item.' });
+export type Claim = z.output<typeof Claim>;
+
+export const CLAIM_REFUSALS = {
+  paused: {
+    code: 'conflict',
+    detail: 'queue %s is paused',
+    remedy: 'resume it with `quorate queues resume`',
+  },
+  blocked: {
+    code: 'conflict',
+    detail: '%s waits for other work',
+    remedy: 'claim it when its dependencies have completed',
+  },
+  early: {
+    code: 'conflict',
+    detail: '%s is not offered yet',
+    remedy: 'claim it after its not_before',
+  },
+  ineligible: {
+    code: 'conflict',
+    detail: '%s may not have %s: %s',
+    remedy: 'claim it from a node and with a filter that the item allows',
+  },
+} as const;
 
 export function claimWork(ctx: RuleContext, request: ClaimRequest): Decision {
   const { work_id, filter } = request;
@@ -152,7 +186,7 @@ function grantInOrder(
 }
 
 function roomOfClaim({ rules }: Moment): number {
-  return rules < 2 ? Number.POSITIVE_INFINITY : CLAIM_BYTES_MAX;
+  return rules < CLAIM_BYTES_SINCE ? Number.POSITIVE_INFINITY : CLAIM_BYTES_MAX;
 }
 
 function dueItemsIn(tables: ReadonlyTables, moment: Moment, queue: string): readonly WorkRow[] {
@@ -235,14 +269,14 @@ function checkClaimable(
   if (isEnded(row)) return refuse('illegal-transition', `${work_id} is ${status}`, { status });
   if (status === 'scheduled') return refuseScheduled(row);
   if (queueRow(ctx.tables, queue).paused)
-    return refuse('conflict', `queue ${queue} is paused`, { reason: 'paused', queue });
+    return refuseFor(CLAIM_REFUSALS.paused, { reason: 'paused', queue }, queue);
   return checkEligible(ctx, row, request);
 }
 
 function refuseScheduled({ work_id, waiting_on, not_before }: WorkRow): Refusal {
   return waiting_on.length > 0
-    ? refuse('conflict', `${work_id} waits for other work`, { reason: 'dependencies', waiting_on })
-    : refuse('conflict', `${work_id} is not offered yet`, { reason: 'not-before', not_before });
+    ? refuseFor(CLAIM_REFUSALS.blocked, { reason: 'dependencies', waiting_on }, work_id)
+    : refuseFor(CLAIM_REFUSALS.early, { reason: 'not-before', not_before }, work_id);
 }
 
 function checkEligible(
@@ -255,7 +289,7 @@ function checkEligible(
   const isFree = bar === undefined || bar === 'slowed';
   const reason = isFree ? ineligibilityOf(tables, row, { node_id, filter }) : bar;
   if (reason === undefined) return undefined;
-  return refuse('conflict', `${node_id} may not have ${row.work_id}: ${reason}`, { reason });
+  return refuseFor(CLAIM_REFUSALS.ineligible, { reason }, node_id, row.work_id, reason);
 }
 
 function ineligibilityOf(

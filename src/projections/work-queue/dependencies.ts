@@ -5,7 +5,7 @@
  * Items in a batch may reference each other in any order. They are added in topological order, so each dependency has
  * already been added or rejected. Items in a cycle are rejected.
  */
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, refuse, refuseFor } from '../state-machine/outcome.ts';
 import type { ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { isAwaited, isCompleted, UNMEETABLE } from './items/dependency-failures.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
@@ -14,6 +14,14 @@ import { isReady, waitingStatus, WORK, type WorkRow, workRow } from './items/wor
 
 /** The maximum number of items that may ever wait for one item. Bounds the rows that its completion updates. */
 export const DEPENDENTS_MAX = 10_000;
+
+export const DEPENDENCY_REFUSALS = {
+  tooManyDependents: {
+    code: 'conflict',
+    detail: 'too many items wait for %s',
+    remedy: 'let the others depend on an item in between',
+  },
+} as const;
 
 /** Returns the item's dependencies that are not completed, without duplicates. */
 export function unmetDependenciesOf(tables: ReadonlyTables, item: WorkItem): readonly string[] {
@@ -34,10 +42,8 @@ function checkDependency(tables: ReadonlyTables, work_id: string): Refusal | und
   if (row === undefined)
     return refuse('unknown-dependency', `there is no work ${work_id}`, { work_id });
   if (row.dependents < DEPENDENTS_MAX) return undefined;
-  return refuse('conflict', `too many items wait for ${work_id}`, {
-    work_id,
-    limit: DEPENDENTS_MAX,
-  });
+  const about = { work_id, limit: DEPENDENTS_MAX };
+  return refuseFor(DEPENDENCY_REFUSALS.tooManyDependents, about, work_id);
 }
 
 /**

@@ -1,147 +1,91 @@
-/** The facts of the work queue, and the folds that apply them to the tables. */
-import type { FoldsOf, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
-import { joinOrder, leaveOrder, recordTurn } from './scheduling/claim-order.ts';
-import { forgetProcess, recordProcess } from './holders/claim-processes.ts';
-import {
-  dependencyError,
-  isAwaited,
-  recordRemoval,
-  recordUnmeetable,
-  recordWaiting,
-  UNMEETABLE,
-} from './items/dependency-failures.ts';
-import { recordCompletion, recordFailure } from './holders/failing-nodes.ts';
-import { forgetKept, recordKept } from './holders/kept-claims.ts';
-import { keepResult, KEPT_RESULTS, releaseResults } from './items/kept-results.ts';
-import { forgetLapse, lapsedClaimOf, recordLapse } from './holders/lapsed-claims.ts';
-import { nextToTrim, trimLimit } from './items/retention.ts';
-import {
-  changedAt,
-  changeQueue,
-  incrementTotal,
-  levelOf,
-  type Limits,
-  type QueueLevel,
-  queueRow,
-} from './items/queues.ts';
-import {
-  removeReservation,
-  type ReservationFacts,
-  RESERVATIONS,
-} from './scheduling/reservation-table.ts';
-import { newRow } from './items/new-row.ts';
-import {
-  forgetExclusion,
-  hasExclusion,
-  recordExclusion,
-  TEMPORARY_EXCLUSIONS,
-  type TemporaryExclusion,
-} from './scheduling/temporary-exclusions.ts';
-import { copyOf, type Draft, sharedJson } from './items/row-layout.ts';
-import { shapeIn } from './items/shape.ts';
-import type { Json } from './items/work-item.ts';
-import { isEnd, UNHELD, WORK, type WorkRow, workRow } from './items/work-table.ts';
+/** The facts of the work queue. `folds.ts` applies them to the tables. */
+import { z } from 'zod';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { COUNT, TIME } from '../state-machine/fields.ts';
+import type { RuleContext } from '../state-machine/projection.ts';
+import { levelOf, QUEUE_LIMITS, queueRow, QUEUES } from './items/queues.ts';
+import { JSON_OBJECT } from './items/work-item.ts';
+import { CLAIM_FIELDS, IDS, WORK_COLUMNS } from './items/work-row.ts';
+import { type Status, WAITING } from './items/work-table.ts';
+import { RESERVATION_FACTS } from './scheduling/reservation-table.ts';
+import { EXCLUSION_FIELDS } from './scheduling/temporary-exclusions.ts';
 
-/** The statuses of an item that waits to be claimed. */
-type Waiting = 'pending' | 'scheduled';
+const { work_id, token, lease_ms, deadline_at } = CLAIM_FIELDS;
+const { position, waiting_on, excluded_nodes } = WORK_COLUMNS;
+const { queue, level } = QUEUES.schema.shape;
+const reason = z.string().describe('The reason of the cancellation, for people.');
 
-export type Facts =
-  | ReservationFacts
-  | {
-      readonly type: 'work_added';
-      readonly work_id: string;
-      readonly queue: string;
-      /** The item's position in its batch. The fold reads the item from the command. */
-      readonly position: number;
-      readonly waiting_on: readonly string[];
-      readonly status: Waiting;
-    }
-  | { readonly type: 'work_activated'; readonly work_id: string }
-  | {
-      readonly type: 'work_claimed';
-      readonly work_id: string;
-      readonly node_id: string;
-      readonly token: number;
-      readonly lease_ms: number;
-      readonly deadline_at: number;
-      /** The item's position among the items of this claim. */
-      readonly place: number;
-    }
-  | {
-      readonly type: 'work_started';
-      readonly work_id: string;
-      readonly token: number;
-      /** Present if a worker loop reported the item as running. */
-      readonly reported?: true;
-    }
-  | {
-      readonly type: 'work_extended';
-      readonly work_id: string;
-      readonly token: number;
-      readonly lease_ms: number;
-      readonly deadline_at: number;
-    }
-  | {
-      readonly type: 'work_completed';
-      readonly work_id: string;
-      readonly token: number;
-      readonly result: Json;
-      /** Present if the claim had expired. */
-      readonly late?: true;
-    }
-  /** Ends the temporary exclusion of these nodes. */
-  | {
-      readonly type: 'work_readmitted';
-      readonly work_id: string;
-      readonly node_ids: readonly string[];
-    }
-  | ({
-      readonly type: 'work_failed';
-      readonly work_id: string;
-      readonly token: number;
-      readonly error: string;
-      readonly status: Waiting | 'failed' | 'dead';
-      /** The earliest time of the next attempt, or null if the item is not retried. */
-      readonly not_before: number | null;
-    } & Partial<TemporaryExclusion>)
-  | { readonly type: 'work_released'; readonly work_id: string; readonly token: number }
-  | { readonly type: 'work_cancel_requested'; readonly work_id: string; readonly reason: string }
-  | { readonly type: 'work_cancelled'; readonly work_id: string; readonly reason: string }
-  | {
-      readonly type: 'work_expired';
-      readonly work_id: string;
-      readonly token: number;
-      readonly reason: 'lease-expired' | 'timeout' | 'node-gone' | 'process-gone';
-      readonly status: 'pending' | 'timeout' | 'cancelled';
-    }
-  | {
-      readonly type: 'work_retried';
-      readonly work_id: string;
-      readonly excluded_nodes: readonly string[];
-      readonly status: Waiting;
-    }
-  | {
-      /** A dependency ended without completing, so the item stops waiting for it or fails. */
-      readonly type: 'work_dependency_failed';
-      readonly work_id: string;
-      readonly dependency: string;
-      readonly status: Waiting | 'failed';
-    }
-  /** All dependents of an item that did not complete have been settled. */
-  | { readonly type: 'work_dependents_settled'; readonly work_id: string }
-  | {
-      readonly type: 'work_purged';
-      readonly queue: string;
-      readonly work_ids: readonly string[];
-    }
-  | ({ readonly type: 'queue_set'; readonly queue: string } & Limits)
-  | { readonly type: 'queue_paused'; readonly queue: string }
-  | { readonly type: 'queue_resumed'; readonly queue: string }
-  | {
-      readonly type: 'queue_level_changed';
-      readonly queue: string;
-      readonly level: QueueLevel;
-    };
+function newStatus<const Statuses extends readonly Status[]>(...statuses: Statuses) {
+  return z.enum(statuses).describe('The new status of the item.');
+}
+
+export const FACTS = {
+  work_added: fact('An item was added, with the fields that the command has at `position`.', {
+    work_id,
+    queue,
+    position,
+    waiting_on,
+    status: newStatus(...WAITING),
+  }),
+  work_activated: fact('A scheduled item became pending.', { work_id }),
+  work_claimed: fact('An item was granted to a node under a lease.', {
+    ...CLAIM_FIELDS,
+    place: COUNT.describe('The position of the item among the items of this claim, from 0.'),
+  }),
+  ...RESERVATION_FACTS,
+  work_started: fact('A held item is running.', {
+    work_id,
+    token,
+    reported: z.literal(true).exactOptional().describe('Present if a worker loop reported it.'),
+  }),
+  work_extended: fact('A lease was extended.', { work_id, token, lease_ms, deadline_at }),
+  work_completed: fact('An item was completed.', {
+    work_id,
+    token,
+    result: JSON_OBJECT.describe('The result, as the worker gave it.'),
+    late: z.literal(true).exactOptional().describe('Present if the claim had expired.'),
+  }),
+  work_failed: fact('An attempt failed.', {
+    work_id,
+    token,
+    error: z.string().describe('The reason of the failure, as the worker gave it.'),
+    status: newStatus(...WAITING, 'failed', 'dead'),
+    not_before: TIME.nullable().describe('The earliest retry, in milliseconds since 1970, if any.'),
+    ...EXCLUSION_FIELDS,
+  }),
+  work_readmitted: fact('The temporary exclusions of an item ended.', {
+    work_id,
+    node_ids: IDS.describe('The machines that may claim the item again.'),
+  }),
+  work_released: fact('The holder gave an item back without using an attempt.', { work_id, token }),
+  work_cancel_requested: fact('The holder of an item is asked to stop.', { work_id, reason }),
+  work_cancelled: fact('An item was cancelled.', { work_id, reason }),
+  work_expired: fact('A claim ended without a report from its holder.', {
+    work_id,
+    token,
+    reason: z
+      .enum(['lease-expired', 'timeout', 'node-gone', 'process-gone'])
+      .describe('Why the claim ended.'),
+    status: newStatus('pending', 'timeout', 'cancelled'),
+  }),
+  work_retried: fact('An ended item waits again, with all its attempts.', {
+    work_id,
+    excluded_nodes,
+    status: newStatus(...WAITING),
+  }),
+  work_dependency_failed: fact('An item failed with a dependency, or stopped waiting for it.', {
+    work_id,
+    dependency: work_id.describe('The item that ended or was removed without completing.'),
+    status: newStatus(...WAITING, 'failed'),
+  }),
+  work_dependents_settled: fact('The dependents of an uncompleted item are settled.', { work_id }),
+  work_purged: fact('Items were deleted.', { queue, work_ids: IDS.describe('The deleted items.') }),
+  queue_set: fact('The limits of a queue were set.', { queue, ...QUEUE_LIMITS.shape }),
+  queue_paused: fact('A queue was paused.', { queue }),
+  queue_resumed: fact('A paused queue was resumed.', { queue }),
+  queue_level_changed: fact('The backpressure level of a queue changed.', { queue, level }),
+};
+export type Facts = FactOf<typeof FACTS>;
 
 /** Emits a fact about a queue or its items, followed by `queue_level_changed` if the queue's level changes. */
 export function emitWorkFact(ctx: RuleContext, queue: string, fact: Facts): void {
@@ -150,217 +94,3 @@ export function emitWorkFact(ctx: RuleContext, queue: string, fact: Facts): void
   const level = levelOf(ctx.tables, row);
   if (level !== row.level) ctx.emit<Facts>({ type: 'queue_level_changed', queue, level });
 }
-
-/** Writes a row and updates the claim order. */
-function put(tables: WritableTables, row: WorkRow, moment: Moment): void {
-  const before = tables.of(WORK).get(row.work_id);
-  tables.of(WORK).put(row);
-  const isClaimed = row.status === 'claimed';
-  if (before?.status === 'pending') leaveOrder(tables, before, { rules: moment.rules, isClaimed });
-  if (row.status === 'pending') joinOrder(tables, row, moment);
-}
-
-function remove(tables: WritableTables, row: WorkRow, moment: Moment): void {
-  tables.of(WORK).remove(row.work_id);
-  if (row.status === 'pending') leaveOrder(tables, row, { rules: moment.rules, isClaimed: false });
-  forgetLapse(tables, row.work_id);
-  forgetExclusion(tables, row.work_id, moment);
-  recordRemoval(tables, row, moment);
-  keepResult(tables, row, moment);
-  releaseResults(tables, row);
-}
-
-/**
- * Returns a mutable copy of an item's row with a new `changed_index`. Frequent folds assign its columns directly,
- * because `Object.assign` looks up each column by name.
- */
-function draftOf(tables: WritableTables, work_id: string, moment: Moment): Draft {
-  const row = copyOf(workRow(tables, work_id));
-  row.changed_index = moment.token;
-  return row;
-}
-
-function change(
-  tables: WritableTables,
-  { work_id, moment }: { readonly work_id: string; readonly moment: Moment },
-  columns: Partial<WorkRow>,
-): WorkRow {
-  const row = Object.assign(draftOf(tables, work_id, moment), columns);
-  put(tables, row, moment);
-  return row;
-}
-
-/**
- * Moves an item to a waiting or terminal status, which ends any claim on it. A waiting item loses its holder columns.
- * An ended item keeps the columns of its last holder.
- */
-function settle(
-  tables: WritableTables,
-  at: { readonly work_id: string; readonly moment: Moment },
-  columns: Partial<WorkRow> & Pick<WorkRow, 'status'>,
-): WorkRow {
-  const { status } = columns;
-  forgetProcess(tables, at.work_id);
-  forgetKept(tables, at.work_id);
-  if (!isEnd(status)) return change(tables, at, Object.assign({}, UNHELD, columns));
-  const row = Object.assign<Draft, Partial<WorkRow>>(
-    draftOf(tables, at.work_id, at.moment),
-    columns,
-  );
-  row.directive = 'none';
-  row.ended_at = at.moment.at;
-  // An ended item needs no shape. A retry recomputes it.
-  row.shape = '';
-  put(tables, row, at.moment);
-  incrementTotal(tables, row.queue, status);
-  if (status !== 'completed') recordUnmeetable(tables, row.work_id, at.moment);
-  trim(tables, at.moment);
-  return row;
-}
-
-function trim(tables: WritableTables, moment: Moment): void {
-  for (let left = trimLimit(tables, moment); left > 0; left--) {
-    const oldest = nextToTrim(tables, moment);
-    if (oldest === undefined) return;
-    remove(tables, workRow(tables, oldest), moment);
-  }
-}
-
-/** Removes a completed item from the `waiting_on` list of its dependents. */
-function meetDependency(tables: WritableTables, work_id: string): void {
-  if (!isAwaited(tables, work_id)) return;
-  const work = tables.of(WORK);
-  // Copy the rows first, because an index must not change during iteration.
-  const waiters = [...work.select('by_dependency', [work_id])];
-  for (const row of waiters)
-    work.put({ ...row, waiting_on: row.waiting_on.filter((other) => other !== work_id) });
-}
-
-/** Increments the dependent count of an unmet dependency. The count bounds the rows that its completion updates. */
-function countDependent(tables: WritableTables, work_id: string): void {
-  const row = tables.of(WORK).get(work_id);
-  if (row !== undefined) tables.of(WORK).put({ ...row, dependents: row.dependents + 1 });
-}
-
-/** Removes the record of an item's expired claim, and returns the holder columns that the item lost with that claim. */
-function takeLapsedClaim(tables: WritableTables, work_id: string): Partial<WorkRow> | undefined {
-  const claim = lapsedClaimOf(tables, work_id);
-  forgetLapse(tables, work_id);
-  return claim;
-}
-
-/** Since rules version 3, an exclusion also ends for an ended item, which an operator may retry. */
-function isReadmittable({ status }: WorkRow, { rules }: Moment): boolean {
-  return rules < 3 ? !isEnd(status) : status !== 'completed';
-}
-
-export const folds: FoldsOf<Facts> = {
-  work_added: (tables, added, moment) => {
-    const row = newRow(added, moment);
-    put(tables, row, moment);
-    recordWaiting(tables, row, moment);
-    tables.of(KEPT_RESULTS).remove(row.work_id);
-    for (const work_id of added.waiting_on) countDependent(tables, work_id);
-    incrementTotal(tables, added.queue, 'added');
-  },
-  work_activated: (tables, { work_id }, moment) =>
-    void change(tables, { work_id, moment }, { status: 'pending' }),
-  work_claimed: (tables, { work_id, node_id, token, lease_ms, deadline_at, place }, moment) => {
-    const row = draftOf(tables, work_id, moment);
-    row.status = 'claimed';
-    row.claimed_by = node_id;
-    row.token = token;
-    row.claim_count += 1;
-    row.claimed_at = moment.at;
-    row.deadline_at = deadline_at;
-    row.lease_ms = lease_ms;
-    row.attempts += 1;
-    put(tables, row, moment);
-    recordProcess(tables, { work_id, node_id, token }, moment);
-    recordKept(tables, work_id, moment);
-    if (row.claim_count > 1) forgetLapse(tables, work_id);
-    recordTurn(tables, row, { index: moment.index, place, rules: moment.rules });
-    incrementTotal(tables, row.queue, 'claimed');
-  },
-  work_reserved: (tables, { type: _type, ...reservation }) =>
-    tables.of(RESERVATIONS).put(reservation),
-  work_unreserved: (tables, { work_id }) => removeReservation(tables, work_id),
-  work_started: (tables, { work_id, reported }, moment) =>
-    void change(
-      tables,
-      { work_id, moment },
-      { status: 'running', started_at: reported ? null : moment.at },
-    ),
-  work_extended: (tables, { work_id, lease_ms, deadline_at }, moment) =>
-    void change(tables, { work_id, moment }, { lease_ms, deadline_at }),
-  work_completed: (tables, { work_id, result, late }, moment) => {
-    const columns = { status: 'completed', result: sharedJson(result), error: null } as const;
-    const at = { work_id, moment };
-    const holder = late && takeLapsedClaim(tables, work_id);
-    const row = settle(tables, at, holder ? { ...holder, ...columns } : columns);
-    recordCompletion(tables, row);
-    releaseResults(tables, row);
-    meetDependency(tables, work_id);
-  },
-  work_failed: (tables, { work_id, status, error, not_before, ...passing }, moment) => {
-    const row = workRow(tables, work_id);
-    if (status !== 'failed') recordFailure(tables, row, moment);
-    const excluded = hasExclusion(passing) && recordExclusion(tables, row, passing);
-    const columns = excluded === false ? {} : { excluded_nodes: excluded };
-    settle(tables, { work_id, moment }, { status, error, not_before, ...columns });
-  },
-  work_readmitted: (tables, { work_id, node_ids }, moment) => {
-    tables.of(TEMPORARY_EXCLUSIONS).remove(work_id);
-    const row = tables.of(WORK).get(work_id);
-    if (row === undefined || !isReadmittable(row, moment)) return;
-    const excluded_nodes = row.excluded_nodes.filter((id) => !node_ids.includes(id));
-    change(tables, { work_id, moment }, { excluded_nodes });
-  },
-  work_released: (tables, { work_id }, moment) => {
-    const { attempts } = workRow(tables, work_id);
-    settle(tables, { work_id, moment }, { status: 'pending', attempts: attempts - 1 });
-  },
-  work_cancel_requested: (tables, { work_id, reason }, moment) =>
-    void change(tables, { work_id, moment }, { directive: 'cancel', error: reason }),
-  work_cancelled: (tables, { work_id, reason }, moment) => {
-    forgetLapse(tables, work_id);
-    settle(tables, { work_id, moment }, { status: 'cancelled', error: reason });
-  },
-  work_expired: (tables, { work_id, status, reason }, moment) => {
-    const row = workRow(tables, work_id);
-    const { queue, error } = row;
-    recordLapse(tables, row, moment);
-    incrementTotal(tables, queue, 'expired');
-    const why = status === 'cancelled' ? error : reason;
-    settle(tables, { work_id, moment }, { status, error: why });
-  },
-  work_retried: (tables, { work_id, excluded_nodes, status }, moment) => {
-    const before = workRow(tables, work_id);
-    const asked = moment.data as { readonly excluded_nodes?: unknown };
-    if (Array.isArray(asked.excluded_nodes)) forgetExclusion(tables, work_id, moment);
-    const shape = shapeIn(moment, { ...before, excluded_nodes });
-    const revived = { ...UNHELD, attempts: 0, ended_at: null, error: null, result: null };
-    const row = change(tables, { work_id, moment }, { ...revived, excluded_nodes, shape, status });
-    recordWaiting(tables, row, moment);
-  },
-  work_dependency_failed: (tables, { work_id, dependency, status }, moment) => {
-    const at = { work_id, moment };
-    if (status === 'failed') {
-      settle(tables, at, { status, error: dependencyError(dependency) });
-      return;
-    }
-    const { waiting_on } = workRow(tables, work_id);
-    change(tables, at, { status, waiting_on: waiting_on.filter((id) => id !== dependency) });
-  },
-  work_dependents_settled: (tables, { work_id }) => tables.of(UNMEETABLE).remove(work_id),
-  work_purged: (tables, { work_ids }, moment) => {
-    for (const work_id of work_ids) remove(tables, workRow(tables, work_id), moment);
-  },
-  queue_set: (tables, { queue, soft, hard, recovery }, moment) =>
-    changeQueue(tables, queue, { soft, hard, recovery, ...changedAt(moment) }),
-  queue_paused: (tables, { queue }, moment) =>
-    changeQueue(tables, queue, { paused: true, ...changedAt(moment) }),
-  queue_resumed: (tables, { queue }, moment) =>
-    changeQueue(tables, queue, { paused: false, ...changedAt(moment) }),
-  queue_level_changed: (tables, { queue, level }) => changeQueue(tables, queue, { level }),
-};

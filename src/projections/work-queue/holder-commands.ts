@@ -9,7 +9,7 @@
  * The response to an extension notifies the holder of a requested cancellation. The item is cancelled when the holder
  * fails or releases it, or when the claim expires. A completion is still accepted, because the work is already done.
  */
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, refuse, refuseFor } from '../state-machine/outcome.ts';
 import { secondsUntil } from '../state-machine/grants.ts';
 import type { Decision, Moment, RuleContext } from '../state-machine/projection.ts';
 import { realTime } from '../state-machine/real-time.ts';
@@ -20,8 +20,8 @@ import { slowIfFailing } from './holders/bench.ts';
 import { deadlineOf } from './claim-work.ts';
 import { activateReady, waitersFor } from './dependencies.ts';
 import { type Facts, emitWorkFact } from './facts.ts';
-import { exclusionAfterFailure } from './scheduling/temporary-exclusions.ts';
-import type { Json } from './items/work-item.ts';
+import { exclusionAfterFailure, EXCLUSIONS_SINCE } from './scheduling/temporary-exclusions.ts';
+import { type Json, NO_TIMEOUT_SINCE } from './items/work-item.ts';
 import {
   type HeldRow,
   holderAt,
@@ -33,6 +33,14 @@ import {
   WORK,
   type WorkRow,
 } from './items/work-table.ts';
+
+export const HOLDER_REFUSALS = {
+  cancelling: {
+    code: 'illegal-transition',
+    detail: '%s is to be cancelled',
+    remedy: 'stop working on it, and release it',
+  },
+} as const;
 
 /** Identifies the claim that a caller presents. */
 interface ClaimRef {
@@ -81,7 +89,7 @@ export function startWork(ctx: RuleContext, grip: ClaimRef): Decision {
   const { work_id, token, queue, status, directive } = held.row;
   if (!isUnstarted(held.row)) return refuseTransition(held.row);
   if (directive === 'cancel')
-    return refuse('illegal-transition', `${work_id} is to be cancelled`, { status, directive });
+    return refuseFor(HOLDER_REFUSALS.cancelling, { status, directive }, work_id);
   emitWorkFact(ctx, queue, { type: 'work_started', work_id, token });
   return undefined;
 }
@@ -126,7 +134,9 @@ function extend(ctx: RuleContext, item: Extension['items'][number]): unknown {
   const deadline_at = deadlineOf(held.row, lease_ms, ctx);
   emitWorkFact(ctx, queue, { type: 'work_extended', work_id, token, lease_ms, deadline_at });
   const extended = { work_id, ok: true, deadline_at, directive };
-  return ctx.rules < 2 ? extended : { ...extended, timeout_in: timeoutIn(held.row, ctx) };
+  return ctx.rules < NO_TIMEOUT_SINCE
+    ? extended
+    : { ...extended, timeout_in: timeoutIn(held.row, ctx) };
 }
 
 /**
@@ -172,8 +182,8 @@ export function failWork(
   if (held.row.directive === 'cancel') return cancelHeld(ctx, held.row);
   const { error } = failure;
   const leads = outcomeOfFailure(held.row, failure, ctx);
-  // Rules version 1 does not exclude the node on which the attempt failed.
-  const passed = ctx.rules < 2 ? {} : exclusionAfterFailure(ctx, held.row, leads.not_before);
+  const passed =
+    ctx.rules < EXCLUSIONS_SINCE ? {} : exclusionAfterFailure(ctx, held.row, leads.not_before);
   const { token: current } = held.row;
   const fact = {
     type: 'work_failed',

@@ -11,7 +11,7 @@ import { activateReady, DEPENDENTS_MAX, waitersFor } from './dependencies.ts';
 import { dependencyError } from './items/dependency-failures.ts';
 import { emitWorkFact } from './facts.ts';
 import { type Completion, completeWork } from './holder-commands.ts';
-import { lapsedClaimOf } from './holders/lapsed-claims.ts';
+import { lapsedClaimOf, LATE_COMPLETION_SINCE } from './holders/lapsed-claims.ts';
 import { retryWork } from './operator-commands.ts';
 import { holderAt, isGranted, WORK, type WorkRow } from './items/work-table.ts';
 
@@ -20,7 +20,7 @@ export function completeWorkOrLate(
   ctx: RuleContext,
   completion: Completion & { readonly late?: boolean | undefined },
 ): Decision {
-  const isLate = completion.late === true && ctx.rules >= 3;
+  const isLate = completion.late === true && ctx.rules >= LATE_COMPLETION_SINCE;
   return isLate ? completeLate(ctx, completion) : completeWork(ctx, completion);
 }
 

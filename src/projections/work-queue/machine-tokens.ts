@@ -6,7 +6,7 @@
  *
  * The refusals name neither the holder nor the status of another machine's item.
  */
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, refuseFor } from '../state-machine/outcome.ts';
 import type {
   CommandRule,
   Decision,
@@ -22,6 +22,22 @@ export const MACHINE_TOKENS_SINCE = 3;
 
 /** The role under which a machine registers if it gets no gossip key. Its heartbeats decide in every mode. */
 export const NO_GOSSIP_ROLE = 'no-gossip';
+
+const NOT_HELD = {
+  detail: '%s does not hold %s',
+  remedy:
+    'stop working on it: the token of a machine acts only on the items granted to that machine',
+};
+
+export const MACHINE_REFUSALS = {
+  foreign: { code: 'forbidden', ...NOT_HELD },
+  lost: { code: 'stale-token', ...NOT_HELD },
+  unclaimable: {
+    code: 'conflict',
+    detail: '%s cannot be claimed now',
+    remedy: 'claim by filter, or ask with a token of the role reader why',
+  },
+} as const;
 
 export function machineActor(label: string, node_id: string): string {
   return `${label}/${node_id}`;
@@ -54,8 +70,8 @@ interface Grip {
 function refuseForeign(ctx: RuleContext, grip: Grip, node_id: string): Refusal | undefined {
   const { work_id } = grip;
   if (isItemOf(ctx.tables, work_id, node_id)) return undefined;
-  const code = isCurrentGrant(ctx, grip) ? 'forbidden' : 'stale-token';
-  return refuse(code, `${node_id} does not hold ${work_id}`, { work_id });
+  const reason = isCurrentGrant(ctx, grip) ? MACHINE_REFUSALS.foreign : MACHINE_REFUSALS.lost;
+  return refuseFor(reason, { work_id }, node_id, work_id);
 }
 
 function isCurrentGrant(ctx: RuleContext, { work_id, token }: Grip): boolean {
@@ -83,7 +99,7 @@ const decideClaim: Confined = (rule, ctx, data) => {
   const decision = rule.decide(ctx, data);
   const { work_id } = data as { readonly work_id: string | null };
   return work_id !== null && isRefusal(decision)
-    ? refuse('conflict', `${work_id} cannot be claimed now`, { work_id })
+    ? refuseFor(MACHINE_REFUSALS.unclaimable, { work_id }, work_id)
     : decision;
 };
 

@@ -1,11 +1,12 @@
 /** Commands for operators and owners: cancel, retry and purge items, and pause, resume and limit queues. */
+import { z } from 'zod';
 import { refuse, type Refusal } from '../state-machine/outcome.ts';
 import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { checkUniqueKey } from './add-work.ts';
 import { emitWorkFact } from './facts.ts';
 import { refuseTransition } from './holder-commands.ts';
 import { type Limits, queueRow, checkQueueCapacity, checkQueueCount } from './items/queues.ts';
-import { BATCH_MAX } from './items/work-item.ts';
+import { BATCH_MAX, TEXT, WORK_ID } from './items/work-item.ts';
 import {
   type HeldRow,
   holderAt,
@@ -16,6 +17,7 @@ import {
   WORK,
   type WorkRow,
 } from './items/work-table.ts';
+import { IDENTIFIERS } from '../placement/claim-filter.ts';
 
 /** Runs `rule` on an item's row, or returns `not-found` if the item does not exist. */
 function withItem(ctx: RuleContext, work_id: string, rule: (row: WorkRow) => Decision): Decision {
@@ -25,10 +27,11 @@ function withItem(ctx: RuleContext, work_id: string, rule: (row: WorkRow) => Dec
     : rule(row);
 }
 
-interface Cancellation {
-  readonly work_id: string;
-  readonly reason: string;
-}
+export const CANCELLATION = z.object({
+  work_id: WORK_ID,
+  reason: TEXT.default('').describe('The reason, for people.'),
+});
+type Cancellation = z.output<typeof CANCELLATION>;
 
 /**
  * Cancels an item. A held item is only marked, and is cancelled when its holder fails or releases it or the claim ends.
@@ -56,11 +59,13 @@ function askToCancel(
 
 const REVIVABLE: ReadonlySet<Status> = new Set(['dead', 'failed', 'timeout', 'cancelled']);
 
-interface Retry {
-  readonly work_id: string;
-  /** The new excluded nodes, or null to keep the current list. */
-  readonly excluded_nodes: readonly string[] | null;
-}
+export const RETRY = z.object({
+  work_id: WORK_ID,
+  excluded_nodes: IDENTIFIERS.nullable()
+    .default(null)
+    .describe('Nodes that may not claim the item; null: the same as before.'),
+});
+type Retry = z.output<typeof RETRY>;
 
 export function retryWork(ctx: RuleContext, { work_id, excluded_nodes }: Retry): Decision {
   return withItem(ctx, work_id, (row) => {

@@ -2,20 +2,24 @@
  * Queries for work items and queues. Holders are determined as of the last entry, so that all nodes agree. The
  * remaining time of a claim is computed from the local clock.
  */
+import { z } from 'zod';
+import { COUNT } from '../state-machine/fields.ts';
 import { countsByName, type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import { grantExpiresAt } from '../state-machine/grants.ts';
 import type { QueryMoment, ReadonlyTables } from '../state-machine/projection.ts';
 import type { Claim } from './claim-work.ts';
 import {
-  type QueueRow,
+  QUEUE_LIMITS,
+  QUEUE_TOTALS,
   queueRow,
+  type QueueRow,
   QUEUES,
   RETRY_AFTER_SECONDS,
   TOTALS,
   waitingIn,
 } from './items/queues.ts';
 import { RESERVATIONS } from './scheduling/reservation-table.ts';
-import type { Requirements } from './items/work-item.ts';
+import { LATER_FIELDS, type LaterField, type Requirements } from './items/work-item.ts';
 import { matchesSearch, selectionOf, type WorkSearch } from './items/work-search.ts';
 import {
   holderAt,
@@ -26,25 +30,12 @@ import {
   WORK,
   type WorkRow,
 } from './items/work-table.ts';
+import { buildView } from './items/work-row.generated.ts';
+import type { WorkView } from './items/work-row.ts';
 
-/** An item as returned to callers, with GPU power as a fraction and the remaining time of its claim. */
-export interface WorkView extends Omit<
-  WorkRow,
-  'requires' | 'shape' | 'deadline_at' | 'on_dependency_failure'
-> {
-  /** Omitted before rules version 2. */
-  readonly on_dependency_failure?: WorkRow['on_dependency_failure'];
-  readonly requires: Omit<Requirements, 'min_gpu_power_milli'> & {
-    /** GPU power relative to an H100, which is 1. */
-    readonly min_gpu_power: number;
-  };
-  /** The end of the claim, in milliseconds since the epoch. Includes the grace period at the start of a term. */
-  readonly deadline_at: number | null;
-  /** Whole seconds until the claim expires, at least 1. Null if the item is not held. */
-  readonly expires_in: number | null;
-  /** The machine that keeps its freed resources for this item, if any. */
-  readonly reserved_by?: string;
-}
+export type { WorkView };
+
+const LATER = Object.keys(LATER_FIELDS) as readonly LaterField[];
 
 /** Returns the view of an item, or undefined if the item does not exist. */
 export function workView(
@@ -73,50 +64,24 @@ export function stillHeld(
   });
 }
 
-/**
- * Builds the view column by column. With rest and spread, V8 would create a dictionary, which is slow to build and
- * encode.
- */
 function viewOf(row: WorkRow, moment: QueryMoment): WorkView {
   const holder = holderAt(row, moment);
-  const view: WorkView = {
-    work_id: row.work_id,
-    work_type: row.work_type,
-    queue: row.queue,
-    status: row.status,
-    priority: row.priority,
-    config: row.config,
-    excluded_nodes: row.excluded_nodes,
-    target_node: row.target_node,
-    unique_key: row.unique_key,
-    group_key: row.group_key,
-    depends_on: row.depends_on,
-    waiting_on: row.waiting_on,
-    dependents: row.dependents,
-    max_attempts: row.max_attempts,
-    attempts: row.attempts,
-    timeout_seconds: row.timeout_seconds,
-    not_before: row.not_before,
-    added_index: row.added_index,
-    added_at: row.added_at,
-    position: row.position,
-    claimed_by: row.claimed_by,
-    token: row.token,
-    claim_count: row.claim_count,
-    claimed_at: row.claimed_at,
+  const view = buildView(row, {
     started_at: startOf(row),
     deadline_at: holder === undefined ? null : grantExpiresAt(holder, moment),
-    lease_ms: row.lease_ms,
-    directive: row.directive,
-    ended_at: row.ended_at,
-    result: row.result,
-    error: row.error,
-    changed_index: row.changed_index,
     requires: viewOfRequirements(row.requires),
     expires_in: holder === undefined ? null : secondsLeft(holder, moment, moment.now),
-  };
-  const { on_dependency_failure } = row;
-  return moment.rules < 2 ? view : Object.assign(view, { on_dependency_failure });
+  });
+  addLaterFields(view, row, moment.rules);
+  return view;
+}
+
+function addLaterFields(
+  view: { [Name in LaterField]?: unknown },
+  row: WorkRow,
+  rules: number,
+): void {
+  for (const name of LATER) if (rules >= LATER_FIELDS[name].since) view[name] = row[name];
 }
 
 /** A worker loop starts its handler when it gets the item. */
@@ -170,22 +135,27 @@ export function findWork(
   return { rows: rows.map((row) => withReservation(tables, viewOf(row, moment))), next: undefined };
 }
 
-type Totals = Pick<QueueRow, (typeof TOTALS)[number]>;
+const BY_STATUS = z
+  .object(perStatus((status) => COUNT.describe(`Items in the status \`${status}\`.`)))
+  .describe('Items in each status.');
 
-/** A queue's limits, backpressure level, current item counts and lifetime totals. */
-export interface QueueView {
-  readonly queue: string;
-  readonly paused: boolean;
-  readonly limits: Pick<QueueRow, 'soft' | 'hard' | 'recovery'>;
-  readonly level: QueueRow['level'];
-  /** The number of scheduled and pending items. */
-  readonly waiting: number;
-  /** The retry delay sent to rejected callers, or null if the queue is not rejecting items. */
-  readonly retry_after_seconds: number | null;
-  readonly by_status: Readonly<Record<Status, number>>;
-  readonly totals: Totals;
-  readonly changed_index: number;
-}
+export const Queue = z
+  .object({
+    ...QUEUES.schema.pick({ queue: true, paused: true }).shape,
+    limits: QUEUE_LIMITS,
+    level: QUEUES.schema.shape.level,
+    waiting: COUNT.describe('Items that are scheduled or pending.'),
+    retry_after_seconds: z
+      .number()
+      .nullable()
+      .describe('Seconds to wait before adding again; null unless the level is `reject`.'),
+    by_status: BY_STATUS,
+    totals: QUEUE_TOTALS.describe('Events since the queue began.'),
+    changed_index: QUEUES.schema.shape.changed_index,
+  })
+  .meta({ id: 'Queue', description: 'A queue: its limits, its level and its contents.' });
+export type QueueView = z.output<typeof Queue>;
+type Totals = QueueView['totals'];
 
 /** Returns the view of a queue, or undefined if the queue was never used or configured. */
 export function queueView(tables: ReadonlyTables, queue: string): QueueView | undefined {
@@ -215,11 +185,9 @@ function viewOfQueue(tables: ReadonlyTables, row: QueueRow): QueueView {
   };
 }
 
-function perStatus(count: (status: Status) => number): Readonly<Record<Status, number>> {
-  return Object.fromEntries(STATUSES.map((status) => [status, count(status)])) as Record<
-    Status,
-    number
-  >;
+function perStatus<Value>(valueOf: (status: Status) => Value): Record<Status, Value> {
+  const entries = STATUSES.map((status) => [status, valueOf(status)]);
+  return Object.fromEntries(entries) as Record<Status, Value>;
 }
 
 function sumOfTotals(rows: readonly QueueRow[]): Totals {
@@ -227,16 +195,18 @@ function sumOfTotals(rows: readonly QueueRow[]): Totals {
   return Object.fromEntries(sums) as Totals;
 }
 
-export interface WorkStats {
-  /** The number of items, including ended items that have not been trimmed yet. */
-  readonly total: number;
-  readonly by_status: Readonly<Record<Status, number>>;
-  readonly by_type: Readonly<Record<string, number>>;
-  /** Lifetime totals of all queues. */
-  readonly totals: Totals;
-  /** Queues that are not at level `none`. */
-  readonly backpressure: readonly Pick<QueueView, 'queue' | 'level' | 'waiting' | 'limits'>[];
-}
+export const WorkStats = z
+  .object({
+    total: COUNT.describe('All items, including those that have ended and are still kept.'),
+    by_status: BY_STATUS,
+    by_type: z.record(z.string(), COUNT).describe('Items of each work type.'),
+    totals: QUEUE_TOTALS.describe('Events in all queues since they began.'),
+    backpressure: z
+      .array(Queue.pick({ queue: true, level: true, waiting: true, limits: true }))
+      .describe('Queues whose level is not `none`.'),
+  })
+  .meta({ id: 'WorkStats', description: 'The amount of work in all queues.' });
+export type WorkStats = z.output<typeof WorkStats>;
 
 export function workStats(tables: ReadonlyTables): WorkStats {
   const work = tables.of(WORK);

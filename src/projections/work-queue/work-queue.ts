@@ -18,7 +18,7 @@
  * A claim's fencing token is the token of the entry that granted it. The token and the item's id identify the grant.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
+import { COUNT, TOKEN } from '../state-machine/fields.ts';
 import {
   command,
   DUTIES_MAX,
@@ -27,67 +27,72 @@ import {
 } from '../state-machine/projection.ts';
 import { addWork, addWorkBatch } from './add-work.ts';
 import { batchCommands } from './batch-commands.ts';
-import { CLAIM_PROCESSES } from './holders/claim-processes.ts';
-import { claimWork } from './claim-work.ts';
+import { CLAIM_PROCESSES, CLAIM_PROCESSES_SINCE } from './holders/claim-processes.ts';
+import { CLAIM_REFUSALS, CLAIM_REQUEST, claimWork, LEASE_SECONDS } from './claim-work.ts';
 import { activateWork, due, endClaims, expireWork } from './duties.ts';
-import { settleDependents } from './dependencies.ts';
+import { DEPENDENCY_REFUSALS, settleDependents } from './dependencies.ts';
 import { FINISHED, UNMEETABLE } from './items/dependency-failures.ts';
-import { type Facts, folds } from './facts.ts';
-import { extendWork, failWork, releaseWork, reportRunning, startWork } from './holder-commands.ts';
-import { KEPT_CLAIMS } from './holders/kept-claims.ts';
+import { FACTS, type Facts } from './facts.ts';
+import { folds } from './folds.ts';
+import {
+  extendWork,
+  failWork,
+  HOLDER_REFUSALS,
+  releaseWork,
+  reportRunning,
+  startWork,
+} from './holder-commands.ts';
+import { KEPT_CLAIMS, KEPT_CLAIMS_SINCE } from './holders/kept-claims.ts';
 import { KEPT_RESULTS } from './items/kept-results.ts';
 import { LANES, turnLanesIntoGroups } from './scheduling/lanes.ts';
-import { LAPSED_CLAIMS } from './holders/lapsed-claims.ts';
+import { LAPSED_CLAIMS, LATE_COMPLETION_SINCE } from './holders/lapsed-claims.ts';
 import { completeWorkOrLate } from './late-completion.ts';
-import { confineMachines } from './machine-tokens.ts';
+import { confineMachines, MACHINE_REFUSALS } from './machine-tokens.ts';
 import {
+  CANCELLATION,
   cancelWork,
   pauseQueue,
   purgeWork,
   resumeQueue,
+  RETRY,
   retryWork,
   setQueue,
 } from './operator-commands.ts';
 import { TEMPORARY_EXCLUSIONS } from './scheduling/temporary-exclusions.ts';
-import { LIMITS, queueRow, QUEUES } from './items/queues.ts';
+import { LIMITS, QUEUE_LIMITS, QUEUE_REFUSALS, queueRow, QUEUES } from './items/queues.ts';
 import { RESERVATIONS } from './scheduling/reservation-table.ts';
-import { CAPACITY } from './scheduling/reservations.ts';
-import { CLAIM_FILTER } from '../placement/claim-filter.ts';
 import {
   BATCH_MAX,
+  DEPENDENCY_FAILURES_SINCE,
+  FORMER_ITEMS,
   JSON_OBJECT,
-  LEASE_SECONDS_MAX,
+  needsRules,
+  QUEUE_NAME,
   TEXT,
+  WORK_ID,
   WORK_ITEM,
-  WORK_ITEM_1,
 } from './items/work-item.ts';
 import { TURNS } from './scheduling/turns.ts';
 import { ENDED, WAITING, WORK } from './items/work-table.ts';
+import { FIRST_FIT_SINCE } from './items/shape.ts';
 
 /** The maximum retry delay that a holder may request: one week. */
 const DELAY_SECONDS_MAX = 7 * 24 * 60 * 60;
-const LEASE_SECONDS = z.int().min(1).max(LEASE_SECONDS_MAX);
-const LIMIT = z.int().min(0).max(1_000_000);
+const LIMIT_MAX = 1_000_000;
 
-const QUEUE = z.object({ queue: IDENTIFIER });
-const HELD = z.object({ work_id: IDENTIFIER, token: TOKEN });
-/** Like `HELD`, but the token may be omitted if the item was claimed only once. */
-const HELD_TOKEN_OPTIONAL = HELD.extend({ token: TOKEN.nullable().default(null) });
-/** The schema of `claim_work` under rules version 1. */
-const CLAIM_1 = z.object({
-  node_id: IDENTIFIER,
-  work_id: IDENTIFIER.nullable().default(null),
-  filter: CLAIM_FILTER.nullable().default(null),
-  lease_seconds: LEASE_SECONDS.default(60),
+const QUEUE = z.object({ queue: QUEUE_NAME });
+const NAMED = z.object({ work_id: WORK_ID });
+const HELD = NAMED.extend({ token: TOKEN });
+const HELD_TOKEN_OPTIONAL = NAMED.extend({
+  token: TOKEN.nullable()
+    .default(null)
+    .describe('The fencing token of the claim. May be left out if the item was claimed only once.'),
 });
-const CLAIM_2 = CLAIM_1.extend({ process: z.int().min(0).optional() });
-const COMPLETION = HELD_TOKEN_OPTIONAL.extend({ result: JSON_OBJECT.default({}) });
-/** Stands for a field of rules version 3 in the schemas of earlier versions. */
-export const NEEDS_RULES_3 = z
-  .never({
-    error: 'needs rules version 3; finish the upgrade of all nodes: `quorate upgrade finish`',
-  })
-  .optional();
+const COMPLETION = HELD_TOKEN_OPTIONAL.extend({
+  result: JSON_OBJECT.default({}).describe('The result: any JSON object.'),
+});
+export const NEEDS_RULES_3 = needsRules(3);
+const CLAIM_2 = CLAIM_REQUEST.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 });
 
 function workChanged(tables: ReadonlyTables, { work_id }: { readonly work_id: string }): number {
   return tables.of(WORK).get(work_id)?.changed_index ?? 0;
@@ -98,7 +103,11 @@ function queueChanged(tables: ReadonlyTables, { queue }: { readonly queue: strin
 }
 
 function batchOf<Item extends z.ZodType>(item: Item) {
-  return z.object({ items: z.array(item).min(1).max(BATCH_MAX) });
+  return z.object({ items: z.array(item).min(1).max(BATCH_MAX).describe('The items, in order.') });
+}
+
+function dutyOf<Item extends z.ZodType>(item: Item) {
+  return z.object({ items: z.array(item).max(DUTIES_MAX).describe('The items that are due.') });
 }
 
 const producerCommands = {
@@ -107,7 +116,7 @@ const producerCommands = {
     traffic: 'dispatch',
     whenFull: 'refuse',
     schema: WORK_ITEM,
-    former: [{ until: 2, schema: WORK_ITEM_1 }],
+    former: FORMER_ITEMS,
     changed: workChanged,
     decide: addWork,
   }),
@@ -116,14 +125,14 @@ const producerCommands = {
     traffic: 'dispatch',
     whenFull: 'refuse',
     schema: batchOf(WORK_ITEM),
-    former: [{ until: 2, schema: batchOf(WORK_ITEM_1) }],
+    former: FORMER_ITEMS.map(({ until, schema }) => ({ until, schema: batchOf(schema) })),
     decide: addWorkBatch,
   }),
   cancel_work: command({
     summary: 'Cancel an item. The holder of a claimed item is told to stop.',
     traffic: 'control',
     whenFull: 'accept',
-    schema: z.object({ work_id: IDENTIFIER, reason: TEXT.default('') }),
+    schema: CANCELLATION,
     changed: workChanged,
     decide: cancelWork,
   }),
@@ -134,16 +143,10 @@ const holderCommands = {
     summary: 'Claim the best items that a filter allows, or one item by its id.',
     traffic: 'dispatch',
     whenFull: 'accept',
-    schema: CLAIM_2.extend({
-      keep_lease: z
-        .boolean()
-        .optional()
-        .describe('The claim lasts as long as its lease, even if the machine is found dead.'),
-      capacity: CAPACITY.optional(),
-    }),
+    schema: CLAIM_REQUEST,
     former: [
-      { until: 3, schema: CLAIM_2.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 }) },
-      { until: 2, schema: CLAIM_1.extend({ keep_lease: NEEDS_RULES_3, capacity: NEEDS_RULES_3 }) },
+      { until: KEPT_CLAIMS_SINCE, schema: CLAIM_2 },
+      { until: CLAIM_PROCESSES_SINCE, schema: CLAIM_2.omit({ process: true }) },
     ],
     decide: claimWork,
   }),
@@ -171,12 +174,13 @@ const holderCommands = {
     traffic: 'control',
     whenFull: 'accept',
     fenced: true,
-    schema: z.object({
-      items: z
-        .array(HELD.extend({ lease_seconds: LEASE_SECONDS.nullable().default(null) }))
-        .min(1)
-        .max(BATCH_MAX),
-    }),
+    schema: batchOf(
+      HELD.extend({
+        lease_seconds: LEASE_SECONDS.nullable()
+          .default(null)
+          .describe('The new length of the lease in seconds; null: the same as before.'),
+      }),
+    ),
     decide: extendWork,
   }),
   complete_work: command({
@@ -192,7 +196,7 @@ const holderCommands = {
           'Also accept the result after the lease of `token` has ended, if nobody was granted the item since.',
         ),
     }),
-    former: [{ until: 3, schema: COMPLETION.extend({ late: NEEDS_RULES_3 }) }],
+    former: [{ until: LATE_COMPLETION_SINCE, schema: COMPLETION.extend({ late: NEEDS_RULES_3 }) }],
     changed: workChanged,
     decide: completeWorkOrLate,
   }),
@@ -201,9 +205,12 @@ const holderCommands = {
     traffic: 'control',
     fenced: true,
     schema: HELD_TOKEN_OPTIONAL.extend({
-      error: TEXT.default(''),
-      retryable: z.boolean().default(true),
-      delay_seconds: z.int().min(0).max(DELAY_SECONDS_MAX).nullable().default(null),
+      error: TEXT.default('').describe('The reason of the failure.'),
+      retryable: z.boolean().default(true).describe('Whether another attempt can help.'),
+      delay_seconds: COUNT.max(DELAY_SECONDS_MAX)
+        .nullable()
+        .default(null)
+        .describe('Seconds until the next attempt; null: longer after each attempt.'),
     }),
     changed: workChanged,
     decide: failWork,
@@ -224,10 +231,7 @@ const operatorCommands = {
     summary: 'Offer an item again that is dead, failed, timed out or cancelled.',
     role: 'operator',
     traffic: 'control',
-    schema: z.object({
-      work_id: IDENTIFIER,
-      excluded_nodes: WORK_ITEM.shape.excluded_nodes.removeDefault().nullable().default(null),
-    }),
+    schema: RETRY,
     changed: workChanged,
     decide: retryWork,
   }),
@@ -242,7 +246,8 @@ const operatorCommands = {
         .array(z.enum([...ENDED, ...WAITING]))
         .min(1)
         .max(ENDED.length + WAITING.length)
-        .default([...ENDED]),
+        .default([...ENDED])
+        .describe('The statuses to delete.'),
     }),
     decide: purgeWork,
   }),
@@ -270,9 +275,9 @@ const operatorCommands = {
     traffic: 'control',
     whenFull: 'accept',
     schema: QUEUE.extend({
-      soft: LIMIT.default(LIMITS.soft),
-      hard: LIMIT.default(LIMITS.hard),
-      recovery: LIMIT.default(LIMITS.recovery),
+      soft: QUEUE_LIMITS.shape.soft.max(LIMIT_MAX).default(LIMITS.soft),
+      hard: QUEUE_LIMITS.shape.hard.max(LIMIT_MAX).default(LIMITS.hard),
+      recovery: QUEUE_LIMITS.shape.recovery.max(LIMIT_MAX).default(LIMITS.recovery),
     }).refine(({ soft, hard, recovery }) => recovery < soft && soft <= hard, {
       error: 'the limits must rise: recovery < soft ≤ hard',
       path: ['recovery'],
@@ -287,30 +292,30 @@ const duties = {
     summary: 'End claims whose lease or time limit has passed.',
     origin: 'duty',
     traffic: 'control',
-    schema: z.object({ items: z.array(HELD).max(DUTIES_MAX) }),
+    schema: dutyOf(HELD),
     decide: expireWork,
   }),
   end_claims: command({
     summary: 'End the claims of worker processes that are gone while their nodes live on.',
     origin: 'duty',
     traffic: 'control',
-    since: 2,
-    schema: z.object({ items: z.array(HELD).max(DUTIES_MAX) }),
+    since: CLAIM_PROCESSES_SINCE,
+    schema: dutyOf(HELD),
     decide: endClaims,
   }),
   activate_work: command({
     summary: 'Offer scheduled items whose time has come.',
     origin: 'duty',
     traffic: 'control',
-    schema: z.object({ items: z.array(z.object({ work_id: IDENTIFIER })).max(DUTIES_MAX) }),
+    schema: dutyOf(NAMED),
     decide: activateWork,
   }),
   settle_dependents: command({
     summary: 'Run or fail items whose dependencies ended without being completed.',
     origin: 'duty',
     traffic: 'control',
-    since: 2,
-    schema: z.object({ items: z.array(z.object({ work_id: IDENTIFIER })).max(DUTIES_MAX) }),
+    since: DEPENDENCY_FAILURES_SINCE,
+    schema: dutyOf(NAMED),
     decide: settleDependents,
   }),
 };
@@ -339,7 +344,15 @@ export const workQueue = projection<Facts>({
     ...batchCommands,
     ...duties,
   },
+  facts: FACTS,
   folds,
+  refusals: {
+    ...QUEUE_REFUSALS,
+    ...DEPENDENCY_REFUSALS,
+    ...CLAIM_REFUSALS,
+    ...HOLDER_REFUSALS,
+    ...MACHINE_REFUSALS,
+  },
   due,
-  migrations: { 2: turnLanesIntoGroups },
+  migrations: { [FIRST_FIT_SINCE]: turnLanesIntoGroups },
 });

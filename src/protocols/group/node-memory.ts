@@ -24,6 +24,7 @@ import { KEYS, SESSION_WINDOW } from '../../projections/state-machine/sessions.t
 import { type Change, UNDO_LIMITS, undoBytesOf } from '../../projections/tables/undo-ring.ts';
 import type { ProposalResponse } from './proposal-response.ts';
 import { ByteBudget, formatMib } from '../../base/byte-budget.ts';
+import { ENDED_BYTES_SINCE } from '../../projections/work-queue/items/retention.ts';
 
 /**
  * Finished rows up to this size do not count against the limit. The rules of `main` delete finished rows beyond about
@@ -82,7 +83,7 @@ function addsRetryRow({ once }: Command, machine: StateMachine): boolean {
  * size.
  */
 function keepsLongResult({ data }: Command, machine: StateMachine): boolean {
-  if (rulesInForce(machine.tables) > 1) return false;
+  if (rulesInForce(machine.tables) >= ENDED_BYTES_SINCE) return false;
   return memoryOf(data['result']) + memoryOf(data['error']) > SHORT_RESULT_BYTES;
 }
 

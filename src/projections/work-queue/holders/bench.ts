@@ -12,7 +12,8 @@
  * sound and are never completed, so they neither slow nor bench the fleet.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../../state-machine/fields.ts';
+import { fact, type FactOf } from '../../state-machine/facts.ts';
+import { INDEX, timeWhen } from '../../state-machine/fields.ts';
 import { refuse } from '../../state-machine/outcome.ts';
 import {
   command,
@@ -29,6 +30,7 @@ import {
 import { isInService, type NodeRow, NODES } from '../../nodes/node-table.ts';
 import { nodeChanged, updateNode } from '../../nodes/nodes.ts';
 import {
+  BENCH_SINCE,
   FAILING,
   failingRow,
   type FailingRow,
@@ -40,7 +42,6 @@ import {
 import { takerOf } from '../scheduling/temporary-exclusions.ts';
 import type { HeldRow } from '../items/work-table.ts';
 
-const SINCE = 3;
 /** The pause of a slowed machine doubles with each further item that it fails. */
 export const SLOWED_MS = { first: 1_000, longest: 30_000 } as const;
 /** The time on the bench doubles with each benching, until the machine completes an item. */
@@ -50,31 +51,32 @@ const MACHINES_PER_SEAT = 3;
 /** A machine is sound if it has failed fewer items in a row. */
 const SOUND_BELOW = 2;
 
-interface OfNode {
-  readonly node_id: string;
-}
+const OF_NODE = FAILING.schema.pick({ node_id: true });
+type OfNode = z.output<typeof OF_NODE>;
+const UNTIL = timeWhen('the machine gets work again');
+const BEFORE = INDEX.describe('The entry of the previous change of the machine.');
 
-/** The facts that are part of a machine's history. `before` is the index of the machine's previous change. */
-export type BenchFacts =
-  | (OfNode & {
-      readonly type: 'node_benched';
-      /** The number of items that the machine failed and others completed. */
-      readonly items: number;
-      readonly until: number;
-      readonly before: number;
-    })
-  | (OfNode & {
-      readonly type: 'node_unbenched';
-      /** `needed`: the fleet has shrunk, so that too much of it was benched. */
-      readonly reason: 'time' | 'operator' | 'needed';
-      readonly before: number;
-    });
-
-type Facts =
-  | BenchFacts
-  | (OfNode & { readonly type: 'node_slowed'; readonly until: number })
-  | (OfNode & { readonly type: 'node_slowdown_ended' })
-  | (OfNode & { readonly type: 'node_failures_forgotten' });
+const FACTS = {
+  node_benched: fact('A machine was benched, because it failed items that others completed.', {
+    ...OF_NODE.shape,
+    items: FAILING.schema.shape.proven,
+    until: UNTIL,
+    before: BEFORE,
+  }),
+  node_unbenched: fact('A benched machine gets work again.', {
+    ...OF_NODE.shape,
+    reason: z
+      .enum(['time', 'operator', 'needed'])
+      .describe('What ended the benching. `needed`: too much of a shrunken fleet was benched.'),
+    before: BEFORE,
+  }),
+  node_slowed: fact('A machine that keeps failing must pause.', { ...OF_NODE.shape, until: UNTIL }),
+  node_slowdown_ended: fact('The pause of a slowed machine ended.', OF_NODE.shape),
+  node_failures_forgotten: fact('An operator cleared the failures of a machine.', OF_NODE.shape),
+};
+type Facts = FactOf<typeof FACTS>;
+/** The facts that are part of a machine's history. */
+export type BenchFacts = FactOf<typeof FACTS, 'node_benched' | 'node_unbenched'>;
 
 function doubled(
   { first, longest }: Readonly<Record<'first' | 'longest', number>>,
@@ -219,8 +221,8 @@ export const bench = projection<Facts>({
       role: 'operator',
       traffic: 'control',
       whenFull: 'accept',
-      since: SINCE,
-      schema: z.object({ node_id: IDENTIFIER }),
+      since: BENCH_SINCE,
+      schema: OF_NODE,
       changed: nodeChanged,
       decide: unbench,
     }),
@@ -228,11 +230,12 @@ export const bench = projection<Facts>({
       summary: 'Bench nodes that fail items which others complete, and bring nodes back.',
       origin: 'duty',
       traffic: 'control',
-      since: SINCE,
+      since: BENCH_SINCE,
       schema: z.object({}),
       decide: updateBench,
     }),
   },
+  facts: FACTS,
   folds,
   due,
 });

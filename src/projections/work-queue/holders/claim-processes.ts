@@ -5,27 +5,29 @@
  * A claim names its process only if that process sends reports. Other claims end when their lease expires or their
  * machine is gone.
  */
+import { COUNT, TOKEN } from '../../state-machine/fields.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable, type RowOf } from '../../tables/define-table.ts';
+import { WORK_ID } from '../items/work-item.ts';
+import { CLAIM_FIELDS } from '../items/work-row.ts';
 
-const SINCE = 2;
-
-export interface ClaimProcessRow {
-  readonly work_id: string;
-  readonly node_id: string;
-  /** The process number, as reported by the worker. */
-  readonly process: number;
-  /** The fencing token of the claim. */
-  readonly token: number;
-}
+export const CLAIM_PROCESSES_SINCE = 2;
 
 /** Has at most one row per held item. */
-export const CLAIM_PROCESSES: TableDefinition<ClaimProcessRow> = {
+export const CLAIM_PROCESSES = defineTable({
   name: 'claim_processes',
   key: (row) => row.work_id,
-  columns: ['work_id', 'node_id', 'process', 'token'],
-  since: SINCE,
-};
+  columns: {
+    work_id: WORK_ID,
+    node_id: CLAIM_FIELDS.node_id,
+    process: COUNT.describe(
+      'The process that claims, by the number in its heartbeats: when it dies and its node lives on, the claim ends.',
+    ),
+    token: TOKEN,
+  },
+  since: CLAIM_PROCESSES_SINCE,
+});
+export type ClaimProcessRow = RowOf<typeof CLAIM_PROCESSES>;
 
 /** Records the process named by this entry's claim command, if any. */
 export function recordProcess(
@@ -34,7 +36,7 @@ export function recordProcess(
   { data, rules }: Moment,
 ): void {
   const { process } = data as Partial<ClaimProcessRow>;
-  if (rules >= SINCE && process !== undefined)
+  if (rules >= CLAIM_PROCESSES_SINCE && process !== undefined)
     tables.of(CLAIM_PROCESSES).put({ ...claim, process });
 }
 

@@ -6,15 +6,17 @@
  *
  * Failures that the holder marks as not retryable, failures of items with a target, and expired claims do not count.
  */
+import { COUNT, IDENTIFIER } from '../../state-machine/fields.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
 import { reactions } from '../../state-machine/reactions.ts';
 import { isInService, NODES } from '../../nodes/node-table.ts';
 import type { NodeFacts, NodeForgotten } from '../../nodes/nodes.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable, type RowOf } from '../../tables/define-table.ts';
 import { countedColumns } from '../../tables/row-bytes.ts';
 import type { WorkRow } from '../items/work-table.ts';
+import { IDS } from '../items/work-row.ts';
 
-const SINCE = 3;
+export const BENCH_SINCE = 3;
 /** The number of failed items that slows a machine down, and the number of proven failures that benches it. */
 export const FAILURES_MAX = 5;
 /** The same number for a machine that was benched and has completed nothing since. */
@@ -22,34 +24,29 @@ export const FAILURES_MAX_ON_PROBATION = 2;
 /** The maximum number of items that a row remembers. */
 export const REMEMBERED_MAX = 32;
 
-export interface FailingRow {
-  readonly node_id: string;
-  /** The number of items that the machine has failed in a row. */
-  readonly failures: number;
-  /** The newest of these items that nobody has completed yet. */
-  readonly work_ids: readonly string[];
-  /** The number of these items that other machines have completed. */
-  readonly proven: number;
-  /** How often the machine was benched since its last completion. */
-  readonly benchings: number;
-}
-
 /** Has at most one row per registered machine. */
-export const FAILING: TableDefinition<FailingRow> = {
+export const FAILING = defineTable({
   name: 'failing_nodes',
   key: (row) => row.node_id,
-  columns: ['node_id', 'failures', 'work_ids', 'proven', 'benchings'],
-  since: SINCE,
+  columns: {
+    node_id: IDENTIFIER.describe('The id of the machine.'),
+    failures: COUNT.describe('The number of items that the machine has failed in a row.'),
+    work_ids: IDS.describe('The newest of the failed items that nobody has completed yet.'),
+    proven: COUNT.describe('The number of the failed items that other machines have completed.'),
+    benchings: COUNT.describe('How often the machine was benched since its last completion.'),
+  },
+  since: BENCH_SINCE,
   indexes: {
     by_item: (row) => row.work_ids.map((work_id) => [work_id]),
     convicted: { tuple: (row) => (row.proven >= failureLimitOf(row) ? [-row.proven] : undefined) },
   },
   heavy: countedColumns('work_ids'),
-};
+});
+export type FailingRow = RowOf<typeof FAILING>;
 
 const NO_EVIDENCE = { failures: 0, work_ids: [], proven: 0 } as const;
 
-export function failureLimitOf({ benchings }: FailingRow): number {
+export function failureLimitOf({ benchings }: { readonly benchings: number }): number {
   return benchings === 0 ? FAILURES_MAX : FAILURES_MAX_ON_PROBATION;
 }
 
@@ -59,7 +56,7 @@ export function failingRow(tables: ReadonlyTables, node_id: string): FailingRow 
 
 /** Counts a retryable failure of a held item against its holder. Repeated failures of one item count once. */
 export function recordFailure(tables: WritableTables, item: WorkRow, { rules }: Moment): void {
-  const row = rules < SINCE ? undefined : blamedFor(tables, item);
+  const row = rules < BENCH_SINCE ? undefined : blamedFor(tables, item);
   if (row === undefined || row.work_ids.includes(item.work_id)) return;
   const work_ids = [...row.work_ids, item.work_id].slice(-REMEMBERED_MAX);
   tables.of(FAILING).put({ ...row, failures: row.failures + 1, work_ids });

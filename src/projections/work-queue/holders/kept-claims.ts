@@ -4,22 +4,23 @@
  * or if the machine is alive and the claiming process is gone.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable } from '../../tables/define-table.ts';
+import { WORK_ID } from '../items/work-item.ts';
 
-const SINCE = 3;
+export const KEPT_CLAIMS_SINCE = 3;
 
 /** Has at most one row per held item. */
-export const KEPT_CLAIMS: TableDefinition<{ readonly work_id: string }> = {
+export const KEPT_CLAIMS = defineTable({
   name: 'kept_claims',
   key: (row) => row.work_id,
-  columns: ['work_id'],
-  since: SINCE,
-};
+  columns: { work_id: WORK_ID },
+  since: KEPT_CLAIMS_SINCE,
+});
 
 /** Records the claim on an item if this entry's command asks to keep the lease. */
 export function recordKept(tables: WritableTables, work_id: string, { data, rules }: Moment): void {
   const { keep_lease } = data as { readonly keep_lease?: boolean };
-  if (keep_lease === true && rules >= SINCE) tables.of(KEPT_CLAIMS).put({ work_id });
+  if (keep_lease === true && rules >= KEPT_CLAIMS_SINCE) tables.of(KEPT_CLAIMS).put({ work_id });
 }
 
 /** Removes the record of a claim that has ended. */

@@ -3,27 +3,30 @@
  * record is removed when the item is claimed again, completed, cancelled or removed.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable, type RowOf } from '../../tables/define-table.ts';
 import type { WorkRow } from '../items/work-table.ts';
+import { WORK_COLUMNS } from '../items/work-row.ts';
 
-const SINCE = 3;
-
-export type LapsedClaim = Pick<
-  WorkRow,
-  'work_id' | 'claimed_by' | 'token' | 'claimed_at' | 'started_at'
->;
+export const LATE_COMPLETION_SINCE = 3;
 
 /** Has at most one row per item. */
-export const LAPSED_CLAIMS: TableDefinition<LapsedClaim> = {
+export const LAPSED_CLAIMS = defineTable({
   name: 'lapsed_claims',
   key: (row) => row.work_id,
-  columns: ['work_id', 'claimed_by', 'token', 'claimed_at', 'started_at'],
-  since: SINCE,
-};
+  columns: {
+    work_id: WORK_COLUMNS.work_id,
+    claimed_by: WORK_COLUMNS.claimed_by,
+    token: WORK_COLUMNS.token,
+    claimed_at: WORK_COLUMNS.claimed_at,
+    started_at: WORK_COLUMNS.started_at,
+  },
+  since: LATE_COMPLETION_SINCE,
+});
+export type LapsedClaim = RowOf<typeof LAPSED_CLAIMS>;
 
 /** Records the claim of a held item that is about to expire, unless the expiry cancels the item. */
 export function recordLapse(tables: WritableTables, row: WorkRow, { rules }: Moment): void {
-  if (rules < SINCE || row.directive === 'cancel') return;
+  if (rules < LATE_COMPLETION_SINCE || row.directive === 'cancel') return;
   const { work_id, claimed_by, token, claimed_at, started_at } = row;
   tables.of(LAPSED_CLAIMS).put({ work_id, claimed_by, token, claimed_at, started_at });
 }

@@ -11,42 +11,33 @@
  * A duty updates the dependents, because there may be more of them than one entry should change. Both tables are empty
  * before rules version 2.
  */
+import { INDEX } from '../../state-machine/fields.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable } from '../../tables/define-table.ts';
 import { isEnded, WORK, type WorkRow } from './work-table.ts';
+import { DEPENDENCY_FAILURES_SINCE, WORK_ID } from './work-item.ts';
 
-const SINCE = 2;
 /** The maximum number of removed, completed items whose ids are kept. The oldest ids are evicted first. */
 export const FINISHED_MAX = 100_000;
 /** The maximum number of failed dependencies that one entry processes. */
 const UNMEETABLE_MAX = 100;
 
-interface UnmeetableRow {
-  readonly work_id: string;
-  readonly noted_index: number;
-}
-
-interface FinishedRow {
-  readonly work_id: string;
-  readonly gone_index: number;
-}
-
 /** Failed dependencies whose dependents are not settled yet. Has at most one row per awaited item. */
-export const UNMEETABLE: TableDefinition<UnmeetableRow> = {
+export const UNMEETABLE = defineTable({
   name: 'unmeetable_work',
   key: (row) => row.work_id,
-  columns: ['work_id', 'noted_index'],
-  since: SINCE,
+  columns: { work_id: WORK_ID, noted_index: INDEX.describe('The entry that wrote this row.') },
+  since: DEPENDENCY_FAILURES_SINCE,
   indexes: { by_age: ['noted_index'] },
-};
+});
 
-export const FINISHED: TableDefinition<FinishedRow> = {
+export const FINISHED = defineTable({
   name: 'finished_work',
   key: (row) => row.work_id,
-  columns: ['work_id', 'gone_index'],
-  since: SINCE,
+  columns: { work_id: WORK_ID, gone_index: INDEX.describe('The entry that removed the item.') },
+  since: DEPENDENCY_FAILURES_SINCE,
   indexes: { by_age: ['gone_index'] },
-};
+});
 
 /** Returns the ids of the items whose dependents must be settled, oldest first. */
 export function listUnmeetable(tables: ReadonlyTables): readonly string[] {
@@ -70,7 +61,7 @@ export function recordUnmeetable(
   work_id: string,
   { index, rules }: Moment,
 ): void {
-  if (rules < SINCE || !isAwaited(tables, work_id)) return;
+  if (rules < DEPENDENCY_FAILURES_SINCE || !isAwaited(tables, work_id)) return;
   tables.of(UNMEETABLE).put({ work_id, noted_index: index });
 }
 
@@ -86,7 +77,7 @@ export function isAwaited(tables: ReadonlyTables, work_id: string): boolean {
 
 /** Updates the dependency tables after an item was removed from the work table. */
 export function recordRemoval(tables: WritableTables, row: WorkRow, moment: Moment): void {
-  if (moment.rules < SINCE) return;
+  if (moment.rules < DEPENDENCY_FAILURES_SINCE) return;
   if (row.status === 'completed') recordFinished(tables, row.work_id, moment);
   else recordUnmeetable(tables, row.work_id, moment);
 }
@@ -104,7 +95,7 @@ function recordFinished(tables: WritableTables, work_id: string, { index }: Mome
  * of its dependencies that have already failed.
  */
 export function recordWaiting(tables: WritableTables, row: WorkRow, moment: Moment): void {
-  if (moment.rules < SINCE) return;
+  if (moment.rules < DEPENDENCY_FAILURES_SINCE) return;
   tables.of(UNMEETABLE).remove(row.work_id);
   tables.of(FINISHED).remove(row.work_id);
   for (const dependency of row.waiting_on)

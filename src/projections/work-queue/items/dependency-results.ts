@@ -6,10 +6,11 @@ import { bytesOf } from '../../tables/row-bytes.ts';
 import { isCompleted } from './dependency-failures.ts';
 import { KEPT_RESULTS } from './kept-results.ts';
 import { STATUSES, WORK, type WorkRow } from './work-table.ts';
+import { WORK_COLUMNS } from './work-row.ts';
 
 export const WorkDependency = z
   .object({
-    work_id: z.string(),
+    work_id: WORK_COLUMNS.work_id,
     status: z
       .enum(STATUSES)
       .nullable()
@@ -18,7 +19,7 @@ export const WorkDependency = z
       .record(z.string(), z.unknown())
       .nullable()
       .describe('The result; null if the item is not completed, or if its result is not kept.'),
-    error: z.string().nullable(),
+    error: WORK_COLUMNS.error,
   })
   .meta({ id: 'WorkDependency', description: 'An item on which another depends.' });
 export type WorkDependency = z.output<typeof WorkDependency>;

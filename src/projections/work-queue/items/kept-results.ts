@@ -4,33 +4,28 @@
  * version 3.
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable } from '../../tables/define-table.ts';
 import { NEEDED } from './needed-results.ts';
-import type { Json } from './work-item.ts';
+import { JSON_OBJECT, WORK_ID } from './work-item.ts';
 import { WORK, type WorkRow } from './work-table.ts';
 
-const SINCE = 3;
+const KEPT_RESULTS_SINCE = 3;
 /** Beyond either limit, further results are removed with their items. */
 export const KEPT_RESULTS_BYTES_MAX = 16 * 1024 * 1024;
 const KEPT_RESULTS_MAX = 100_000;
 
-interface KeptResultRow {
-  readonly work_id: string;
-  readonly result: Json;
-}
-
-export const KEPT_RESULTS: TableDefinition<KeptResultRow> = {
+export const KEPT_RESULTS = defineTable({
   name: 'kept_results',
   key: (row) => row.work_id,
-  columns: ['work_id', 'result'],
-  since: SINCE,
+  columns: { work_id: WORK_ID, result: JSON_OBJECT.describe('The result of the removed item.') },
+  since: KEPT_RESULTS_SINCE,
   heavy: { columns: ['result'], isEnded: () => true },
-};
+});
 
 /** Keeps the result of a removed item if it is needed. Only a completed item has one. */
 export function keepResult(tables: WritableTables, row: WorkRow, { rules }: Moment): void {
   const { work_id, result } = row;
-  if (rules >= SINCE && result !== null && isWorthKeeping(tables, work_id))
+  if (rules >= KEPT_RESULTS_SINCE && result !== null && isWorthKeeping(tables, work_id))
     tables.of(KEPT_RESULTS).put({ work_id, result });
 }
 

@@ -14,7 +14,7 @@
 import { acceptedGpuKeys } from '../../placement/gpu-power.ts';
 import type { Claimer } from './shape.ts';
 import { gpuMilliOf } from './shape.ts';
-import type { WorkRow } from './work-table.ts';
+import type { WorkRow } from './work-row.ts';
 
 /** Greater than any amount that an item can require. */
 const AMOUNT_MAX = 2 ** 31 - 1;

@@ -1,6 +1,6 @@
 /** An index of the work table: the ids on which some item depends that is not completed, and so may still run. */
 import type { CustomIndex } from '../../tables/row-index.ts';
-import type { WorkRow } from './work-table.ts';
+import type { WorkRow } from './work-row.ts';
 
 const NONE: readonly string[] = [];
 

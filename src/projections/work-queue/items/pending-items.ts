@@ -14,7 +14,7 @@ import type { CustomIndex, SharedInstances } from '../../tables/row-index.ts';
 import { FirstFitTree, type Ordering } from './first-fit.ts';
 import { internKey } from './interned-keys.ts';
 import { demandOfItem, mergeDemand, type LeastDemand, noDemand } from './least-demand.ts';
-import type { WorkRow } from './work-table.ts';
+import type { WorkRow } from './work-row.ts';
 
 /** The arrival numbers reserved per entry. Must exceed the maximum batch size. */
 const POSITIONS_PER_ENTRY = 1024;

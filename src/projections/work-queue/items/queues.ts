@@ -11,9 +11,11 @@
  * The levels have hysteresis, so that producers are not alternately admitted and rejected with each item. `waiting`
  * counts scheduled and pending items.
  */
-import { refuse, type Refusal } from '../../state-machine/outcome.ts';
+import { z } from 'zod';
+import { COUNT, INDEX } from '../../state-machine/fields.ts';
+import { type Refusal, refuse, refuseFor } from '../../state-machine/outcome.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable, type RowOf } from '../../tables/define-table.ts';
 import { WAITING, WORK } from './work-table.ts';
 
 export const QUEUES_MAX = 1000;
@@ -24,41 +26,60 @@ export const RETRY_AFTER_SECONDS = 5;
 
 export const LIMITS = { soft: 50_000, hard: 100_000, recovery: 20_000 } as const;
 
-export const TOTALS = [
-  'added',
-  'claimed',
-  'completed',
-  'failed',
-  'dead',
-  'timeout',
-  'cancelled',
-  'expired',
-] as const;
+export const QUEUE_LIMITS = z
+  .object({
+    soft: COUNT.describe('Waiting items at which the level becomes `throttle`.'),
+    hard: COUNT.describe('Waiting items at which the level becomes `reject`.'),
+    recovery: COUNT.describe('Waiting items at which the level is `none` again.'),
+  })
+  .describe('The numbers of waiting items at which the level changes.');
+export type Limits = Readonly<z.output<typeof QUEUE_LIMITS>>;
+
+export const QUEUE_TOTALS = z.object({
+  added: COUNT.describe('Items added.'),
+  claimed: COUNT.describe('Claims granted.'),
+  completed: COUNT.describe('Items completed.'),
+  failed: COUNT.describe('Items that failed and were not retryable, or whose dependency failed.'),
+  dead: COUNT.describe('Items whose last attempt failed.'),
+  timeout: COUNT.describe('Items whose last attempt expired.'),
+  cancelled: COUNT.describe('Items cancelled.'),
+  expired: COUNT.describe('Claims that expired, or whose holder was gone.'),
+});
+export const TOTALS = QUEUE_TOTALS.keyof().options;
 export type Total = (typeof TOTALS)[number];
 
-export type QueueLevel = 'none' | 'throttle' | 'reject';
-
-export interface Limits {
-  readonly soft: number;
-  readonly hard: number;
-  readonly recovery: number;
-}
-
-export interface QueueRow extends Limits, Readonly<Record<Total, number>> {
-  readonly queue: string;
-  /** If true, no item of the queue can be claimed. Existing claims continue. */
-  readonly paused: boolean;
-  readonly level: QueueLevel;
-  /** The token of the last change by an operator, or 0 if there was none. */
-  readonly changed_index: number;
-}
-
-export const QUEUES: TableDefinition<QueueRow> = {
+export const QUEUES = defineTable({
   name: 'work_queues',
   key: (row) => row.queue,
-  columns: ['queue', 'paused', 'soft', 'hard', 'recovery', 'level', ...TOTALS, 'changed_index'],
+  columns: {
+    queue: z.string().describe('The name of the queue.'),
+    paused: z.boolean().describe('No item of a paused queue can be claimed. Held items continue.'),
+    ...QUEUE_LIMITS.shape,
+    level: z
+      .enum(['none', 'throttle', 'reject'])
+      .describe('`throttle`: add less. `reject`: new items are refused.'),
+    ...QUEUE_TOTALS.shape,
+    changed_index: INDEX.describe(
+      'The token of the last change by an operator, or 0; also the ETag.',
+    ),
+  },
   indexes: { by_name: [] },
-};
+});
+export type QueueRow = RowOf<typeof QUEUES>;
+export type QueueLevel = QueueRow['level'];
+
+export const QUEUE_REFUSALS = {
+  full: {
+    code: 'backpressure',
+    detail: 'queue %s is full',
+    remedy: 'let workers empty it, or raise its limits with PUT /v1/queues/{queue}',
+  },
+  tooManyQueues: {
+    code: 'backpressure',
+    detail: 'too many queues',
+    remedy: 'use a queue that exists',
+  },
+} as const;
 
 /** Returns a queue's row, or a row with default values if the queue does not exist. */
 export function queueRow(tables: ReadonlyTables, queue: string): QueueRow {
@@ -155,8 +176,9 @@ export function levelOf(tables: ReadonlyTables, row: QueueRow): QueueLevel {
 /** Returns a refusal if the queue cannot accept another item. */
 export function checkQueueCapacity(tables: ReadonlyTables, queue: string): Refusal | undefined {
   const { level, hard } = queueRow(tables, queue);
-  if (level === 'reject') return refuseFull(`queue ${queue} is full`, hard);
-  if (waitingInAll(tables) >= WAITING_MAX) return refuseFull('too much work waits', WAITING_MAX);
+  if (level === 'reject') return refuseFor(QUEUE_REFUSALS.full, aboutLimit(hard), queue);
+  if (waitingInAll(tables) >= WAITING_MAX)
+    return refuse('backpressure', 'too much work waits', aboutLimit(WAITING_MAX));
   return checkQueueCount(tables, queue);
 }
 
@@ -164,11 +186,11 @@ export function checkQueueCapacity(tables: ReadonlyTables, queue: string): Refus
 export function checkQueueCount(tables: ReadonlyTables, queue: string): Refusal | undefined {
   const queues = tables.of(QUEUES);
   const isRoom = queues.has(queue) || queues.size < QUEUES_MAX;
-  return isRoom ? undefined : refuseFull('too many queues', QUEUES_MAX);
+  return isRoom ? undefined : refuseFor(QUEUE_REFUSALS.tooManyQueues, aboutLimit(QUEUES_MAX));
 }
 
-function refuseFull(detail: string, limit: number): Refusal {
-  return refuse('backpressure', detail, { limit, retry_after_seconds: RETRY_AFTER_SECONDS });
+function aboutLimit(limit: number): Refusal['about'] {
+  return { limit, retry_after_seconds: RETRY_AFTER_SECONDS };
 }
 
 /** Returns the given queues without the paused ones. */

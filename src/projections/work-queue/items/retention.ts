@@ -10,6 +10,7 @@ export const ENDED_MAX = 100_000;
 export const ENDED_KEPT_MS = 24 * 60 * 60 * 1000;
 /** The limit on caller-supplied data in ended items. A 256 MiB heap must hold it twice while a snapshot is written. */
 export const ENDED_BYTES_MAX = 32 * 1024 * 1024;
+export const ENDED_BYTES_SINCE = 2;
 
 /**
  * The maximum number of rows that one fold trims. A fold ends fewer items than this, so the table shrinks to its limit.
@@ -38,5 +39,5 @@ function exceedsLimits(tables: ReadonlyTables, moment: Moment): boolean {
 
 /** Reports whether ended items exceed `ENDED_BYTES_MAX`. Rules version 1 has no byte limit. */
 function exceedsByteLimit(tables: ReadonlyTables, { rules }: Moment): boolean {
-  return rules >= 2 && tables.of(WORK).endedPayloadBytes > ENDED_BYTES_MAX;
+  return rules >= ENDED_BYTES_SINCE && tables.of(WORK).endedPayloadBytes > ENDED_BYTES_MAX;
 }

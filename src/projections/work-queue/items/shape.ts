@@ -15,6 +15,9 @@ import type { Moment, ReadonlyTables } from '../../state-machine/projection.ts';
 import type { ClaimFilter } from '../../placement/claim-filter.ts';
 import type { Requirements, WorkItem } from './work-item.ts';
 
+/** The rules version in which the index of `pending-items.ts` replaced shapes and lanes. */
+export const FIRST_FIT_SINCE = 2;
+
 interface Shaped extends Pick<WorkItem, 'queue' | 'work_type' | 'requires' | 'target_node'> {
   readonly excluded_nodes: readonly string[];
 }
@@ -74,7 +77,7 @@ export function shapeOf(item: Shaped): string {
 
 /** Returns the value of an item's `shape` column, which is '' since rules version 2. */
 export function shapeIn({ rules }: Pick<Moment, 'rules'>, item: Shaped): string {
-  return rules < 2 ? shapeOf(item) : '';
+  return rules < FIRST_FIT_SINCE ? shapeOf(item) : '';
 }
 
 /** Sorts and deduplicates names, so that the caller's order has no effect. */

@@ -6,10 +6,11 @@ import { z } from 'zod';
 import type { ReadonlyTables } from '../../state-machine/projection.ts';
 import { isCompleted } from './dependency-failures.ts';
 import { ENDED, isEnd, isEnded, STATUSES, WORK, type WorkRow } from './work-table.ts';
+import { WORK_COLUMNS } from './work-row.ts';
 
 export const WorkVerdict = z
   .object({
-    work_id: z.string(),
+    work_id: WORK_COLUMNS.work_id,
     verdict: z
       .enum([...ENDED, 'blocked', 'unknown'])
       .nullable()
@@ -17,8 +18,8 @@ export const WorkVerdict = z
         'The status with which the item ended; `blocked` if it cannot start until somebody retries `blocked_by`; `unknown` if there is no such item; null while it is under way.',
       ),
     status: z.enum(STATUSES).nullable().describe('The status; null if the item is not kept.'),
-    attempts: z.int().min(0),
-    claimed_by: z.string().nullable(),
+    attempts: WORK_COLUMNS.attempts,
+    claimed_by: WORK_COLUMNS.claimed_by,
     blocked_by: z
       .string()
       .nullable()
@@ -28,7 +29,7 @@ export const WorkVerdict = z
       .nullable()
       .describe('The result of a completed item that is still kept.'),
     error: z.string().nullable().describe('Why the item ended without completing.'),
-    changed_index: z.int().min(0),
+    changed_index: WORK_COLUMNS.changed_index,
   })
   .meta({ id: 'WorkVerdict', description: 'How an item has ended, or how it stands.' });
 export type WorkVerdict = z.output<typeof WorkVerdict>;

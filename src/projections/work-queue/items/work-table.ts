@@ -10,71 +10,19 @@ import { isGrantExpired, secondsUntil, grantExpiresAt } from '../../state-machin
 import type { Moment, ReadonlyTables } from '../../state-machine/projection.ts';
 import { realTime, type RealTimeInput } from '../../state-machine/real-time.ts';
 import { memoryOf } from '../../tables/row-bytes.ts';
-import type { TableDefinition } from '../../tables/table.ts';
-import { packEnded, unpackEnded } from './ended-row.ts';
+import { defineTable } from '../../tables/define-table.ts';
 import { internKey } from './interned-keys.ts';
 import { NEEDED } from './needed-results.ts';
 import { PENDING } from './pending-items.ts';
-import { compactRow } from './row-layout.ts';
-import { type Json, NO_TIMEOUT, type OnDependencyFailure, type Requirements } from './work-item.ts';
+import { shareEmptyValues } from './row-layout.ts';
+import { LATER_FIELDS, NO_TIMEOUT } from './work-item.ts';
+import { copyOf, packEnded, unpackEnded } from './work-row.generated.ts';
+import { WORK_COLUMNS, type WorkRow } from './work-row.ts';
 
 export { ENDED, HELD, type Status, STATUSES, WAITING } from '../../../base/work-statuses.ts';
+export type { WorkRow };
 
 type Ended = (typeof ENDED)[number];
-
-/** The instruction returned to the holder with its next lease extension. `drain` is for machines being drained. */
-type Directive = 'none' | 'cancel' | 'drain';
-
-export interface WorkRow {
-  readonly work_id: string;
-  readonly work_type: string;
-  readonly queue: string;
-  readonly status: Status;
-  /** From 0 to 100. Higher priorities are claimed first. */
-  readonly priority: number;
-  readonly config: Json;
-  readonly requires: Requirements;
-  readonly excluded_nodes: readonly string[];
-  readonly target_node: string | null;
-  /** A key that is unique among the items that have not ended. */
-  readonly unique_key: string | null;
-  /** The fairness group. Groups of the same priority are served round-robin. */
-  readonly group_key: string | null;
-  readonly depends_on: readonly string[];
-  /** The ids in `depends_on` that the item still waits for. */
-  readonly waiting_on: readonly string[];
-  /** The number of items that were ever added with this item as an unmet dependency. */
-  readonly dependents: number;
-  readonly max_attempts: number;
-  readonly attempts: number;
-  /** The time limit of one attempt, or `NO_TIMEOUT`. */
-  readonly timeout_seconds: number;
-  /** The earliest time at which the item can be claimed, in milliseconds since the epoch. Null means immediately. */
-  readonly not_before: number | null;
-  readonly added_index: number;
-  readonly added_at: number;
-  /** The item's position in the batch that added it. */
-  readonly position: number;
-  /** The eligibility fields as one string (`shape.ts`). Empty for ended items, and since rules version 2. */
-  readonly shape: string;
-  /** The current holder, or the last holder of an ended item. */
-  readonly claimed_by: string | null;
-  readonly token: number | null;
-  /** The total number of claims. If it is above 1, a command without a token is ambiguous. */
-  readonly claim_count: number;
-  readonly claimed_at: number | null;
-  /** The time of `start_work`. Null for an item that was only reported as running. */
-  readonly started_at: number | null;
-  /** The end of the lease, at most `timeout_seconds` after the claim. */
-  readonly deadline_at: number | null;
-  readonly lease_ms: number | null;
-  readonly directive: Directive;
-  readonly ended_at: number | null;
-  readonly result: Json | null;
-  readonly error: string | null;
-  readonly changed_index: number;
-  readonly on_dependency_failure: OnDependencyFailure;
-}
 
 /** The row of a claimed or running item. The claim may already be void. */
 export interface HeldRow extends WorkRow {
@@ -167,47 +115,11 @@ export function queueStatusLabel(queue: string, status: Status): string {
   return internKey(queue, status);
 }
 
-export const WORK: TableDefinition<WorkRow> = {
+export const WORK = defineTable({
   name: 'work',
   key: (row) => row.work_id,
-  columns: [
-    'work_id',
-    'work_type',
-    'queue',
-    'status',
-    'priority',
-    'config',
-    'requires',
-    'excluded_nodes',
-    'target_node',
-    'unique_key',
-    'group_key',
-    'depends_on',
-    'waiting_on',
-    'dependents',
-    'max_attempts',
-    'attempts',
-    'timeout_seconds',
-    'not_before',
-    'added_index',
-    'added_at',
-    'position',
-    'shape',
-    'claimed_by',
-    'token',
-    'claim_count',
-    'claimed_at',
-    'started_at',
-    'deadline_at',
-    'lease_ms',
-    'directive',
-    'ended_at',
-    'result',
-    'error',
-    'changed_index',
-    'on_dependency_failure',
-  ],
-  later: { on_dependency_failure: { since: 2, before: 'wait' } },
+  columns: WORK_COLUMNS,
+  later: LATER_FIELDS,
   sparse: {
     applies: (row) =>
       row.status === 'scheduled' ||
@@ -260,14 +172,14 @@ export const WORK: TableDefinition<WorkRow> = {
     waiting: (row) => (isWaiting(row.status) ? row.queue : undefined),
   },
   packing: { shouldPack: isEnded, pack: packEnded, unpack: unpackEnded },
-  compact: compactRow,
+  compact: (row) => shareEmptyValues(copyOf(row)),
   heavy: {
     columns: ['config', 'result', 'error', 'depends_on', 'excluded_nodes', 'shape'],
     extraBytes: ({ requires, waiting_on }) =>
       memoryOf(requires.capabilities) + memoryOf(requires.gpu_models) + memoryOf(waiting_on),
     isEnded: isEnded,
   },
-};
+});
 
 /** Returns the row of an item. Asserts that the item exists. */
 export function workRow(tables: ReadonlyTables, work_id: string): WorkRow {

@@ -30,12 +30,13 @@ import { openQueues } from '../items/queues.ts';
 import { removeReservation } from './reservation-table.ts';
 import { beginWaiting, endWaiting, type ClaimPosition, servedAt, serveGroup } from './turns.ts';
 import { WORK, type WorkRow } from '../items/work-table.ts';
+import { FIRST_FIT_SINCE } from '../items/shape.ts';
 
 type InForce = Pick<Moment, 'rules'>;
 
 /** Adds an item that became pending to the claim order. */
 export function joinOrder(tables: WritableTables, row: WorkRow, { rules }: InForce): void {
-  if (rules < 2) joinLane(tables, row);
+  if (rules < FIRST_FIT_SINCE) joinLane(tables, row);
   else beginWaiting(tables, row);
 }
 
@@ -49,7 +50,7 @@ export function leaveOrder(
   { rules, isClaimed }: InForce & { readonly isClaimed: boolean },
 ): void {
   removeReservation(tables, row.work_id);
-  if (rules < 2) leaveLane(tables, row);
+  if (rules < FIRST_FIT_SINCE) leaveLane(tables, row);
   else if (!isClaimed) endWaiting(tables, row);
 }
 
@@ -59,7 +60,7 @@ export function recordTurn(
   row: WorkRow,
   at: ClaimPosition & InForce,
 ): void {
-  if (at.rules < 2) serveLanes(tables, row, at);
+  if (at.rules < FIRST_FIT_SINCE) serveLanes(tables, row, at);
   else serveGroup(tables, row, servedAt(at));
 }
 
@@ -75,7 +76,9 @@ export function inClaimOrder(
   const { claimer } = search;
   if (isBarred(tables, claimer.node_id, { rules })) return [];
   const queues = openQueues(tables, claimer.queues);
-  return rules < 2 ? itemsByLane(tables, claimer, queues) : itemsInTurn(tables, search, queues);
+  return rules < FIRST_FIT_SINCE
+    ? itemsByLane(tables, claimer, queues)
+    : itemsInTurn(tables, search, queues);
 }
 
 function* itemsInTurn(

@@ -20,6 +20,7 @@
  * item costs O(distinct shapes · log n). Granting it updates one row for each shape in which its group waits at this
  * priority. The number of shapes is not capped, and it grows if items exclude or target different nodes.
  */
+import { z } from 'zod';
 import {
   AFTER_NUMBER,
   compareKeys,
@@ -27,7 +28,7 @@ import {
   type ReadonlyOrderedIndex,
 } from '../../tables/ordered-index.ts';
 import type { ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable } from '../../tables/define-table.ts';
 import { type GroupFields, groupOf } from '../items/pending-items.ts';
 import {
   type Claimer,
@@ -39,37 +40,30 @@ import {
 } from '../items/shape.ts';
 import { beginWaiting, type ClaimPosition, markIdle, servedAt, type Turn, TURNS } from './turns.ts';
 import { WORK, type WorkRow, workRow } from '../items/work-table.ts';
+import { WORK_ID } from '../items/work-item.ts';
+import { WORK_COLUMNS } from '../items/work-row.ts';
 
-interface LaneRow extends Omit<Turn, 'waits_since'> {
-  readonly shape: string;
-  /** The target node, or '' if any node may claim the items. */
-  readonly target: string;
-  /** The first item of the lane. */
-  readonly work_id: string;
-  readonly added_index: number;
-  readonly position: number;
-}
+const COLUMNS = {
+  ...TURNS.schema.pick({ queue: true, priority: true, group_key: true }).shape,
+  shape: WORK_COLUMNS.shape,
+  target: z.string().describe('The target node; empty if any node may claim the items.'),
+  served: TURNS.schema.shape.served,
+  work_id: WORK_ID.describe('The first item of the lane.'),
+  added_index: WORK_COLUMNS.added_index,
+  position: WORK_COLUMNS.position,
+};
+type LaneRow = Readonly<z.output<z.ZodObject<typeof COLUMNS>>>;
 
 /** The lanes that are not empty. */
-export const LANES: TableDefinition<LaneRow> = {
+export const LANES = defineTable({
   name: 'work_lanes',
   key: (row) => laneKey(row, row),
-  columns: [
-    'queue',
-    'priority',
-    'group_key',
-    'shape',
-    'target',
-    'served',
-    'work_id',
-    'added_index',
-    'position',
-  ],
+  columns: COLUMNS,
   indexes: {
     order: (row) => [[row.queue, row.target, row.shape, ...rankOf(row)]],
     by_group: (row) => [[row.queue, row.priority, row.group_key]],
   },
-};
+});
 
 /** Returns a lane's sort key in claim order. Smaller keys come first. */
 function rankOf(lane: LaneRow): IndexKey {

@@ -16,7 +16,7 @@
 import { z } from 'zod';
 import type { Moment, ReadonlyTables, RuleContext } from '../../state-machine/projection.ts';
 import { isBarred, NODES } from '../../nodes/node-table.ts';
-import { MILLI } from '../../placement/claim-filter.ts';
+import { CPU_MILLI, GPUS, MEMORY_MIB } from '../../placement/claim-filter.ts';
 import { inClaimOrder } from './claim-order.ts';
 import { ClaimSearch, type ItemSearch } from './claim-search.ts';
 import type { LeastDemand } from '../items/least-demand.ts';
@@ -24,6 +24,7 @@ import {
   type Reservation,
   type ReservationFacts,
   RESERVATIONS,
+  RESERVATIONS_SINCE,
   reservationsOf,
 } from './reservation-table.ts';
 import { type Amounts, type Claimer, demandOfRow } from '../items/shape.ts';
@@ -36,11 +37,7 @@ export const RESERVATION_MS = 60 * 60 * 1000;
 const DOUBLINGS_MAX = 10;
 
 export const CAPACITY = z
-  .strictObject({
-    gpus: z.int().min(0).max(1024).describe('The number of whole GPUs.'),
-    cpu_milli: MILLI,
-    memory_mib: z.int().min(0).max(1_000_000_000),
-  })
+  .strictObject({ gpus: GPUS, cpu_milli: CPU_MILLI, memory_mib: MEMORY_MIB })
   .describe(
     'The resources of the worker when it runs nothing. With them it keeps freed resources for an urgent item that does not fit yet. Default: those that its machine registered as a worker. Needs rules version 3.',
   );
@@ -54,7 +51,8 @@ interface Claim {
 
 /** Returns the search for a claim. It reserves only if the claimer's capacity is known. */
 export function searchFor(claim: Claim, capacity: Capacity | undefined): ItemSearch {
-  const known = claim.moment.rules < 3 ? undefined : (capacity ?? registeredCapacity(claim));
+  const known =
+    claim.moment.rules < RESERVATIONS_SINCE ? undefined : (capacity ?? registeredCapacity(claim));
   return known === undefined ? new ClaimSearch(claim.claimer) : new ReservingSearch(claim, known);
 }
 

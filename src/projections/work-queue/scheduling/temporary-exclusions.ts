@@ -9,6 +9,8 @@
  * Eligibility is judged by a machine's registered resources. The other machine may be busy for hours, so the exclusion
  * expires. The `work_failed` fact records the excluded machine, the expiry time and one eligible machine.
  */
+import { z } from 'zod';
+import { IDENTIFIER, timeWhen } from '../../state-machine/fields.ts';
 import type {
   Moment,
   ReadonlyTables,
@@ -16,41 +18,46 @@ import type {
   WritableTables,
 } from '../../state-machine/projection.ts';
 import { realTime } from '../../state-machine/real-time.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable } from '../../tables/define-table.ts';
 import { barOf, type NodeRow, NODES, unavailableReasonOf } from '../../nodes/node-table.ts';
 import { claimerOf, canClaim } from '../items/shape.ts';
 import { CLAIM_FILTER, type ClaimFilter } from '../../placement/claim-filter.ts';
 import type { HeldRow, WorkRow } from '../items/work-table.ts';
+import { WORK_ID } from '../items/work-item.ts';
+import { IDS } from '../items/work-row.ts';
 
-const SINCE = 2;
+export const EXCLUSIONS_SINCE = 2;
+/** The rules version from which the end of an exclusion is in log time. */
+const LOG_TIME_SINCE = 3;
+/** The rules version from which an overloaded or degraded machine counts as eligible, as it does in a claim. */
+const BUSY_TAKERS_SINCE = 3;
+/** The rules version from which an exclusion also ends for an item that has ended, was removed or got a new list. */
+export const EXCLUSION_CLEANUP_SINCE = 3;
 /** How long an exclusion lasts after the item becomes due again. */
 export const EXCLUSION_MS = 60_000;
 /** The maximum number of live machines to examine for one that can take the item. */
 const LOOKED_AT_MAX = 1000;
 
-interface ExclusionRow {
-  readonly work_id: string;
-  readonly node_ids: readonly string[];
-  readonly until: number;
-}
-
 /** The temporarily excluded machines of failed items. Has at most one row per item. */
-export const TEMPORARY_EXCLUSIONS: TableDefinition<ExclusionRow> = {
+export const TEMPORARY_EXCLUSIONS = defineTable({
   name: 'passed_by_nodes',
   key: (row) => row.work_id,
-  columns: ['work_id', 'node_ids', 'until'],
-  since: SINCE,
+  columns: {
+    work_id: WORK_ID,
+    node_ids: IDS.describe('The machines that are excluded for a while.'),
+    until: timeWhen('the exclusion ends'),
+  },
+  since: EXCLUSIONS_SINCE,
   indexes: { by_end: ['until'] },
-};
+});
 
 /** The fields of `work_failed` that describe a temporary exclusion. */
-export interface TemporaryExclusion {
-  readonly passes_by: string;
-  /** The end of the exclusion, in log time. */
-  readonly passes_by_until: number;
-  /** Another machine that can take the item. */
-  readonly taker: string;
-}
+export const EXCLUSION_FIELDS = {
+  passes_by: IDENTIFIER.exactOptional().describe('The machine that is now excluded for a while.'),
+  passes_by_until: timeWhen('the exclusion ends').exactOptional(),
+  taker: IDENTIFIER.exactOptional().describe('Another machine that can take the item.'),
+};
+type TemporaryExclusion = Required<z.output<z.ZodObject<typeof EXCLUSION_FIELDS>>>;
 
 /**
  * Returns the exclusion for a failed attempt, or undefined if the item is not retried, its holder is not registered or
@@ -69,7 +76,7 @@ export function exclusionAfterFailure(
 
 /** `not_before` is wall-clock time. Before rules version 3, it was taken for log time. */
 function endOfExclusion(ctx: RuleContext, not_before: number): number {
-  const lead = ctx.rules < 3 ? 0 : realTime(ctx) - ctx.at;
+  const lead = ctx.rules < LOG_TIME_SINCE ? 0 : realTime(ctx) - ctx.at;
   return not_before - lead + EXCLUSION_MS;
 }
 
@@ -88,9 +95,10 @@ export function takerOf(
   return others.find((node) => getsWork(node, rules) && canTake(tables, node, row))?.node_id;
 }
 
-/** Since rules version 3, an overloaded or degraded machine counts, because it is granted items, too. */
 function getsWork(node: NodeRow, rules: number): boolean {
-  return (rules < 3 ? unavailableReasonOf(node) : barOf(node, { rules })) === undefined;
+  return (
+    (rules < BUSY_TAKERS_SINCE ? unavailableReasonOf(node) : barOf(node, { rules })) === undefined
+  );
 }
 
 function canTake(tables: ReadonlyTables, node: NodeRow, row: WorkRow): boolean {
@@ -131,7 +139,7 @@ export function recordExclusion(
 /** Stops an earlier exclusion from ending exclusions that an operator or a new item of the same id asks for. */
 export function forgetExclusion(tables: WritableTables, work_id: string, { rules }: Moment): void {
   const exclusions = tables.of(TEMPORARY_EXCLUSIONS);
-  if (rules >= 3 && exclusions.has(work_id)) exclusions.remove(work_id);
+  if (rules >= EXCLUSION_CLEANUP_SINCE && exclusions.has(work_id)) exclusions.remove(work_id);
 }
 
 /** Returns up to `limit` items whose exclusions have expired, earliest first, and the next expiry time. */

@@ -11,9 +11,11 @@
  * here, regardless of the group's size and demands. Before rules version 2, this table stores only the last turns, and
  * `lanes.ts` maintains the order.
  */
+import { z } from 'zod';
+import { COUNT } from '../../state-machine/fields.ts';
 import type { ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
 import type { CustomIndex } from '../../tables/row-index.ts';
-import type { TableDefinition } from '../../tables/table.ts';
+import { defineTable } from '../../tables/define-table.ts';
 import {
   arrivalOf,
   type GroupFields,
@@ -22,6 +24,9 @@ import {
   type PendingItems,
 } from '../items/pending-items.ts';
 import { WORK, type WorkRow } from '../items/work-table.ts';
+import { FIRST_FIT_SINCE } from '../items/shape.ts';
+import { QUEUE_NAME } from '../items/work-item.ts';
+import { WORK_COLUMNS } from '../items/work-row.ts';
 
 /**
  * The maximum number of turns stored for idle groups. The oldest turn is evicted, and its group counts as never served.
@@ -32,29 +37,29 @@ const TURNS_PER_ENTRY = 128;
 /** The order offset for served groups. Exceeds every arrival number, because an entry index is below 2^40. */
 const SERVED_FROM = 2 ** 50;
 
-export interface Turn {
-  readonly queue: string;
-  readonly priority: number;
-  /** The group key, or '' for items without one. */
-  readonly group_key: string;
-  /** `index · 128 + position in the claim` of the last item served, or 0 if the group was never served. */
-  readonly served: number;
-  /** The arrival number of the item with which the group began to wait, or null if the group has no pending items. */
-  readonly waits_since: number | null;
-}
+const COLUMNS = {
+  queue: QUEUE_NAME,
+  priority: WORK_COLUMNS.priority,
+  group_key: z.string().describe('The group key; empty for items without one.'),
+  served: COUNT.describe('`index · 128 + position in the claim` of the last item served, or 0.'),
+  waits_since: COUNT.nullable().describe(
+    'The arrival number of the item with which the group began to wait; null: none is pending.',
+  ),
+};
+export type Turn = Readonly<z.output<z.ZodObject<typeof COLUMNS>>>;
 
 /** The last turn of each group at each priority. */
-export const TURNS: TableDefinition<Turn> = {
+export const TURNS = defineTable({
   name: 'work_turns',
   key: groupOf,
-  columns: ['queue', 'priority', 'group_key', 'served', 'waits_since'],
-  later: { waits_since: { since: 2, before: null } },
+  columns: COLUMNS,
+  later: { waits_since: { since: FIRST_FIT_SINCE, before: null } },
   indexes: {
     /** Idle groups, ordered by their last turn. */
     by_turn: { tuple: ({ served, waits_since }) => (waits_since === null ? [served] : undefined) },
   },
   own: [(shared) => new TurnOrder(PENDING(shared))],
-};
+});
 
 type TurnInLine = Turn & { readonly waits_since: number };
 

@@ -1,6 +1,10 @@
+import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { packEnded, unpackEnded } from '../../../src/projections/work-queue/items/ended-row.ts';
+import {
+  packEnded,
+  unpackEnded,
+} from '../../../src/projections/work-queue/items/work-row.generated.ts';
 import { NO_REQUIREMENTS } from '../../../src/projections/work-queue/items/work-item.ts';
 import {
   isEnded,
@@ -8,6 +12,7 @@ import {
   type WorkRow,
 } from '../../../src/projections/work-queue/items/work-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
+import { generateWorkRow, WORK_ROW_PATH } from '../../../tools/work-row.ts';
 
 function completed(columns: Record<string, unknown> = {}): WorkRow {
   const world = new QueueWorld().add('w', columns);
@@ -15,7 +20,11 @@ function completed(columns: Record<string, unknown> = {}): WorkRow {
   return world.tables.of(WORK).get('w')!;
 }
 
-test('an item that is over is read back with every column it had, in the order of the table', () => {
+test('the generated code is current (npx tsx tools/make-work-row.ts)', async () => {
+  expect(readFileSync(WORK_ROW_PATH, 'utf8')).toBe(await generateWorkRow());
+});
+
+test('an ended item is unpacked with all its columns, in the order of the table', () => {
   const requires = { capabilities: ['avx'], min_gpu_power: 0.5 };
   const row = completed({ priority: 3, group_key: 'g', requires, config: { deep: [1.5, 'é'] } });
   const read = unpackEnded('w', packEnded(row));
@@ -23,7 +32,7 @@ test('an item that is over is read back with every column it had, in the order o
   expect(Object.keys(read)).toEqual([...WORK.columns]);
 });
 
-test('the text has the columns in the order of the table, moments told from when the item was added', () => {
+test('packed columns are in the order of the table, with times relative to added_at', () => {
   const row = completed();
   const columns = WORK.columns.filter((name) => name !== 'work_id');
   const { requires, ...others } = row;
@@ -50,7 +59,7 @@ test('whatever a caller put into an item or its result survives', () => {
   );
 });
 
-test('items that are over are kept as text, and no others', () => {
+test('only ended items are packed', () => {
   const world = new QueueWorld().add(['w', 'v']);
   world.do('complete_work', { work_id: 'w', token: world.take('w') });
   const [work] = world.machine.allTables().filter(({ definition }) => definition === WORK);
