@@ -1,12 +1,8 @@
 /** Response schemas for work items and queues. */
 import { z } from 'zod';
 import { BARS } from '../../projections/nodes/node-table.ts';
-import {
-  LATER_FIELDS,
-  type LaterField,
-  REQUIREMENTS_FIELDS,
-} from '../../projections/work-queue/items/work-item.ts';
-import { STATUSES, WORK } from '../../projections/work-queue/items/work-table.ts';
+import { LATER_FIELDS, type LaterField } from '../../projections/work-queue/items/work-item.ts';
+import { STATUSES } from '../../projections/work-queue/items/work-table.ts';
 import { WorkProgress } from './output.ts';
 import { COUNT, OBJECT, TOKEN } from '../../projections/state-machine/fields.ts';
 import { ItemRefusal, pageOf, Written, writtenWith } from './parts.ts';
@@ -14,11 +10,12 @@ import { Claim } from '../../projections/work-queue/claim-work.ts';
 import { Queue } from '../../projections/work-queue/queries.ts';
 import {
   describeLike,
-  STORED_REQUIREMENTS,
+  RequirementsView,
   WORK_COLUMNS,
 } from '../../projections/work-queue/items/work-row.ts';
 
 export type { QueueView as Queue, WorkStats } from '../../projections/work-queue/queries.ts';
+export { RequirementsView as Requirements };
 
 const NAMES = z.array(z.string());
 
@@ -28,11 +25,6 @@ export const WorkStatus = z.enum(STATUSES).meta({
     'Waiting: scheduled, pending. Held: claimed, running. Over: completed, failed, cancelled, timeout, dead.',
 });
 export type WorkStatus = z.output<typeof WorkStatus>;
-
-export const Requirements = STORED_REQUIREMENTS.omit({ min_gpu_power_milli: true })
-  .extend(describeLike(REQUIREMENTS_FIELDS.shape, { min_gpu_power: z.number() }))
-  .meta({ id: 'Requirements', description: 'The least a node must have to claim the item.' });
-export type Requirements = z.output<typeof Requirements>;
 
 const LATER = Object.fromEntries(
   Object.entries(LATER_FIELDS).map(([name, { since }]) => {
@@ -51,13 +43,14 @@ const CLIENT_TYPES = describeLike(WORK_COLUMNS, {
   result: OBJECT.nullable(),
 });
 
-export const WorkItem = WORK.schema
+export const WorkItem = z
+  .object(WORK_COLUMNS)
   .omit({ shape: true })
   .extend({
     ...LATER,
     ...CLIENT_TYPES,
     status: WorkStatus,
-    requires: Requirements,
+    requires: RequirementsView,
     expires_in: COUNT.nullable().describe(
       'Seconds until the lease ends, by the clock of the node that answers.',
     ),

@@ -51,6 +51,7 @@ import {
   WRITE_PROBLEMS,
 } from '../endpoint/write.ts';
 import { KEPT_CLAIMS_SINCE } from '../../projections/work-queue/holders/kept-claims.ts';
+import { OWN_CLAIM } from '../endpoint/machine-limits.ts';
 
 const RULE = ruleOf('claim_work');
 const ANYTHING = CLAIM_FILTER.parse({});
@@ -256,6 +257,7 @@ export const CLAIM: Endpoint = {
   method: 'POST',
   path: '/v1/work/claim',
   operation: 'claimWork',
+  machines: OWN_CLAIM,
   summary: 'Claim the best items that a filter allows, or one item by its id.',
   response: Claimed,
   role: RULE.role,

@@ -18,6 +18,7 @@ import { pageOf } from '../responses/parts.ts';
 import { WorkPage } from '../responses/work.ts';
 import { withProgress } from '../state/live-work.ts';
 import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
+import { OWN_ITEM, OWN_ITEMS } from '../endpoint/machine-limits.ts';
 
 const STATUS_LIST = z
   .string()
@@ -58,6 +59,7 @@ export const WORK_FILTERS = {
 export const LIST_WORK = query({
   path: '/v1/work',
   operation: 'listWork',
+  machines: OWN_ITEMS,
   summary: 'List items of work. A page may be short or empty; the last one has no cursor.',
   response: WorkPage,
   query: {
@@ -88,6 +90,7 @@ export const LIST_WORK = query({
 export const LIST_DEPENDENCIES = query({
   path: '/v1/work/{work_id}/dependencies',
   operation: 'listWorkDependencies',
+  machines: OWN_ITEM,
   summary: 'List the items on which an item depends, with their results.',
   response: pageOf(WorkDependency).meta({
     id: 'WorkDependencyPage',

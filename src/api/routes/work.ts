@@ -13,8 +13,9 @@ import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks, requireBody } from '../endpoint/strict-request.ts';
 import { notFound, now, query, resourceOr404 } from '../endpoint/query.ts';
 import { onlyItemOf } from '../endpoint/wrapping.ts';
-import { command } from '../endpoint/write.ts';
+import { command, ruleOf } from '../endpoint/write.ts';
 import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
+import { OWN_COMMANDS, OWN_ITEM } from '../endpoint/machine-limits.ts';
 
 const ADDED = ['exists', 'unique-conflict', 'unknown-dependency', 'dependency-cycle'] as const;
 const HELD = ['not-found', 'stale-token', 'illegal-transition'] as const;
@@ -36,6 +37,11 @@ const BATCHES = [
   ['cancel', 'cancel_work_batch', 'cancelWorkBatch'],
 ] as const;
 
+/** Opens the route of a command to the tokens of machines if the command is open to them. */
+function limitsOf(type: string): Endpoint['machines'] {
+  return ruleOf(type).machines && OWN_COMMANDS;
+}
+
 const ENDPOINTS: readonly Endpoint[] = [
   LIST_WORK,
   query({
@@ -49,6 +55,7 @@ const ENDPOINTS: readonly Endpoint[] = [
   query({
     path: '/v1/work/{work_id}',
     operation: 'getWork',
+    machines: OWN_ITEM,
     summary: 'Get an item of work.',
     response: WorkItem,
     params: { work_id: WORK_ID },
@@ -108,11 +115,13 @@ const ENDPOINTS: readonly Endpoint[] = [
   {
     ...command({ method: 'POST', path: '/v1/work/extend', type: 'extend_work' }),
     operation: 'extendWorkBatch',
+    machines: OWN_COMMANDS,
     response: WorkExtended,
   },
   ...BATCHES.map(([verb, type, operation]) => ({
     ...command({ method: 'POST', path: `/v1/work/${verb}`, type }),
     operation,
+    machines: limitsOf(type),
     response: WorkChanged,
   })),
   ...Object.entries(VERBS).map(([verb, problems]) => ({
@@ -123,6 +132,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       problems,
     }),
     operation: `${verb}Work`,
+    machines: limitsOf(`${verb}_work`),
   })),
   {
     ...command({
@@ -133,6 +143,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       problems: HELD,
     }),
     operation: 'extendWork',
+    machines: OWN_COMMANDS,
     response: WorkExtended,
   },
 ];

@@ -21,6 +21,7 @@ import {
   REQUEST_ID,
 } from '../responses/output.ts';
 import { problem } from '../wire/problem.ts';
+import { OWN_NAME } from '../endpoint/machine-limits.ts';
 
 const PARAMS = z.object({ node_id: IDENTIFIER.describe('The machine of the worker.') });
 
@@ -31,7 +32,7 @@ interface MachineCall<Body> {
   readonly body: Body;
 }
 
-/** Defines a POST below `/v1/nodes/{node_id}`. `machine-routes.ts` confines the token of a machine to its own name. */
+/** Defines a POST below `/v1/nodes/{node_id}`. The token of a machine may use only its own name. */
 function machineCall<Body extends z.ZodType>(
   spec: Pick<Endpoint, 'path' | 'operation' | 'summary' | 'response' | 'problems'> & { body: Body },
   serve: (call: MachineCall<z.output<Body>>) => Reply | Promise<Reply>,
@@ -40,6 +41,7 @@ function machineCall<Body extends z.ZodType>(
     ...spec,
     method: 'POST',
     role: 'worker',
+    machines: OWN_NAME,
     params: PARAMS,
     reply: (serving, incoming) => {
       const request = combineParts({

@@ -14,6 +14,7 @@ const { work_id, token, lease_ms, deadline_at } = CLAIM_FIELDS;
 const { position, waiting_on, excluded_nodes } = WORK_COLUMNS;
 const { queue, level } = QUEUES.schema.shape;
 const reason = z.string().describe('The reason of the cancellation, for people.');
+const SHOWN = { shownToMachines: true } as const;
 
 function newStatus<const Statuses extends readonly Status[]>(...statuses: Statuses) {
   return z.enum(statuses).describe('The new status of the item.');
@@ -28,38 +29,60 @@ export const FACTS = {
     status: newStatus(...WAITING),
   }),
   work_activated: fact('A scheduled item became pending.', { work_id }),
-  work_claimed: fact('An item was granted to a node under a lease.', {
-    ...CLAIM_FIELDS,
-    place: COUNT.describe('The position of the item among the items of this claim, from 0.'),
-  }),
+  work_claimed: fact(
+    'An item was granted to a node under a lease.',
+    {
+      ...CLAIM_FIELDS,
+      place: COUNT.describe('The position of the item among the items of this claim, from 0.'),
+    },
+    SHOWN,
+  ),
   ...RESERVATION_FACTS,
-  work_started: fact('A held item is running.', {
-    work_id,
-    token,
-    reported: z.literal(true).exactOptional().describe('Present if a worker loop reported it.'),
-  }),
-  work_extended: fact('A lease was extended.', { work_id, token, lease_ms, deadline_at }),
-  work_completed: fact('An item was completed.', {
-    work_id,
-    token,
-    result: JSON_OBJECT.describe('The result, as the worker gave it.'),
-    late: z.literal(true).exactOptional().describe('Present if the claim had expired.'),
-  }),
-  work_failed: fact('An attempt failed.', {
-    work_id,
-    token,
-    error: z.string().describe('The reason of the failure, as the worker gave it.'),
-    status: newStatus(...WAITING, 'failed', 'dead'),
-    not_before: TIME.nullable().describe('The earliest retry, in milliseconds since 1970, if any.'),
-    ...EXCLUSION_FIELDS,
-  }),
+  work_started: fact(
+    'A held item is running.',
+    {
+      work_id,
+      token,
+      reported: z.literal(true).exactOptional().describe('Present if a worker loop reported it.'),
+    },
+    SHOWN,
+  ),
+  work_extended: fact('A lease was extended.', { work_id, token, lease_ms, deadline_at }, SHOWN),
+  work_completed: fact(
+    'An item was completed.',
+    {
+      work_id,
+      token,
+      result: JSON_OBJECT.describe('The result, as the worker gave it.'),
+      late: z.literal(true).exactOptional().describe('Present if the claim had expired.'),
+    },
+    SHOWN,
+  ),
+  work_failed: fact(
+    'An attempt failed.',
+    {
+      work_id,
+      token,
+      error: z.string().describe('The reason of the failure, as the worker gave it.'),
+      status: newStatus(...WAITING, 'failed', 'dead'),
+      not_before: TIME.nullable().describe(
+        'The earliest retry, in milliseconds since 1970, if any.',
+      ),
+      ...EXCLUSION_FIELDS,
+    },
+    SHOWN,
+  ),
   work_readmitted: fact('The temporary exclusions of an item ended.', {
     work_id,
     node_ids: IDS.describe('The machines that may claim the item again.'),
   }),
-  work_released: fact('The holder gave an item back without using an attempt.', { work_id, token }),
+  work_released: fact(
+    'The holder gave an item back without using an attempt.',
+    { work_id, token },
+    SHOWN,
+  ),
   work_cancel_requested: fact('The holder of an item is asked to stop.', { work_id, reason }),
-  work_cancelled: fact('An item was cancelled.', { work_id, reason }),
+  work_cancelled: fact('An item was cancelled.', { work_id, reason }, SHOWN),
   work_expired: fact('A claim ended without a report from its holder.', {
     work_id,
     token,

@@ -7,11 +7,13 @@
  * The refusals name neither the holder nor the status of another machine's item.
  */
 import { type Refusal, refuseFor } from '../state-machine/outcome.ts';
-import type {
-  CommandRule,
-  Decision,
-  ReadonlyTables,
-  RuleContext,
+import {
+  command,
+  type CommandRule,
+  type Decision,
+  type MachineRight,
+  type ReadonlyTables,
+  type RuleContext,
 } from '../state-machine/projection.ts';
 import { toItemRefusal } from './add-work.ts';
 import { lapsedClaimOf } from './holders/lapsed-claims.ts';
@@ -107,24 +109,20 @@ function isRefusal(decision: Decision): decision is Refusal {
   return decision !== undefined && 'code' in decision;
 }
 
-const SPECIAL: Readonly<Record<string, Confined>> = {
-  claim_work: decideClaim,
-  extend_work: decideEach,
-  report_running_work: decideEach,
-};
-
-/** Adds the ownership check to the commands of holders. Commands of other actors are decided as before. */
-export function confineMachines(
-  commands: Readonly<Record<string, CommandRule>>,
-): Readonly<Record<string, CommandRule>> {
-  return Object.fromEntries(
-    Object.entries(commands).map(([type, rule]) => {
-      const confined = SPECIAL[type] ?? decideOne;
-      const decide: CommandRule['decide'] = (ctx, data) => {
-        const node_id = machineOf(ctx);
-        return node_id === undefined ? rule.decide(ctx, data) : confined(rule, ctx, data, node_id);
-      };
-      return [type, { ...rule, decide }];
-    }),
-  );
+/** Returns a variant of `command` whose commands are open to the tokens of machines, and confined for them. */
+function confinedBy(confined: Confined, right?: MachineRight): typeof command {
+  return (spec) => {
+    const rule = command({ ...spec, machines: { since: MACHINE_TOKENS_SINCE, ...right } });
+    const decide: CommandRule['decide'] = (ctx, data) => {
+      const node_id = machineOf(ctx);
+      return node_id === undefined ? rule.decide(ctx, data) : confined(rule, ctx, data, node_id);
+    };
+    return { ...rule, decide };
+  };
 }
+
+/** Declares a command on one held item, which has `work_id` and `token`. */
+export const holderCommand = confinedBy(decideOne);
+/** Declares a command on the held items in its field `items`. */
+export const holderBatchCommand = confinedBy(decideEach);
+export const claimCommand = confinedBy(decideClaim, { nameField: 'node_id' });

@@ -47,7 +47,12 @@ import { KEPT_RESULTS } from './items/kept-results.ts';
 import { LANES, turnLanesIntoGroups } from './scheduling/lanes.ts';
 import { LAPSED_CLAIMS, LATE_COMPLETION_SINCE } from './holders/lapsed-claims.ts';
 import { completeWorkOrLate } from './late-completion.ts';
-import { confineMachines, MACHINE_REFUSALS } from './machine-tokens.ts';
+import {
+  claimCommand,
+  holderBatchCommand,
+  holderCommand,
+  MACHINE_REFUSALS,
+} from './machine-tokens.ts';
 import {
   CANCELLATION,
   cancelWork,
@@ -139,7 +144,7 @@ const producerCommands = {
 };
 
 const holderCommands = {
-  claim_work: command({
+  claim_work: claimCommand({
     summary: 'Claim the best items that a filter allows, or one item by its id.',
     traffic: 'dispatch',
     whenFull: 'accept',
@@ -150,7 +155,7 @@ const holderCommands = {
     ],
     decide: claimWork,
   }),
-  start_work: command({
+  start_work: holderCommand({
     summary: 'Mark a claimed item as running.',
     traffic: 'control',
     whenFull: 'accept',
@@ -159,7 +164,7 @@ const holderCommands = {
     changed: workChanged,
     decide: startWork,
   }),
-  report_running_work: command({
+  report_running_work: holderBatchCommand({
     summary:
       'Mark up to 1 000 held items as running. Worker loops send it; `start_work` stays possible.',
     traffic: 'control',
@@ -169,7 +174,7 @@ const holderCommands = {
     schema: batchOf(HELD),
     decide: reportRunning,
   }),
-  extend_work: command({
+  extend_work: holderBatchCommand({
     summary: 'Extend the leases of up to 1 000 held items. The answer can tell the holder to stop.',
     traffic: 'control',
     whenFull: 'accept',
@@ -183,7 +188,7 @@ const holderCommands = {
     ),
     decide: extendWork,
   }),
-  complete_work: command({
+  complete_work: holderCommand({
     summary: 'Complete a held item with its result.',
     traffic: 'control',
     whenFull: 'accept',
@@ -200,7 +205,7 @@ const holderCommands = {
     changed: workChanged,
     decide: completeWorkOrLate,
   }),
-  fail_work: command({
+  fail_work: holderCommand({
     summary: 'Report that an attempt failed. The item is tried again while it has attempts left.',
     traffic: 'control',
     fenced: true,
@@ -215,7 +220,7 @@ const holderCommands = {
     changed: workChanged,
     decide: failWork,
   }),
-  release_work: command({
+  release_work: holderCommand({
     summary: 'Give a held item back. The attempt is not counted.',
     traffic: 'control',
     whenFull: 'accept',
@@ -339,7 +344,7 @@ export const workQueue = projection<Facts>({
   ],
   commands: {
     ...producerCommands,
-    ...confineMachines(holderCommands),
+    ...holderCommands,
     ...operatorCommands,
     ...batchCommands,
     ...duties,

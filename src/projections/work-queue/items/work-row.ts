@@ -11,7 +11,6 @@ import {
   JSON_OBJECT,
   type LaterField,
   ON_DEPENDENCY_FAILURE,
-  type Requirements,
   REQUIREMENTS_FIELDS,
   WORK_ITEM,
 } from './work-item.ts';
@@ -102,15 +101,16 @@ export const CLAIM_FIELDS = describeLike(WORK_COLUMNS, {
   deadline_at: TIME,
 });
 
+export const RequirementsView = STORED_REQUIREMENTS.omit({ min_gpu_power_milli: true })
+  .extend(describeLike(REQUIREMENTS_FIELDS.shape, { min_gpu_power: z.number() }))
+  .meta({ id: 'Requirements', description: 'The least a node must have to claim the item.' });
+
 /** An item as returned to callers, with GPU power as a fraction and the remaining time of its claim. */
 export interface WorkView
   extends
     Omit<WorkRow, 'requires' | 'shape' | 'deadline_at' | LaterField>,
     Partial<Pick<WorkRow, LaterField>> {
-  readonly requires: Omit<Requirements, 'min_gpu_power_milli'> & {
-    /** GPU power relative to an H100, which is 1. */
-    readonly min_gpu_power: number;
-  };
+  readonly requires: Readonly<z.output<typeof RequirementsView>>;
   /** The end of the claim, in milliseconds since the epoch. Includes the grace period at the start of a term. */
   readonly deadline_at: number | null;
   /** Whole seconds until the claim expires, at least 1. Null if the item is not held. */

@@ -10,6 +10,7 @@ import { isGrantExpired, secondsUntil, grantExpiresAt } from '../../state-machin
 import type { Moment, ReadonlyTables } from '../../state-machine/projection.ts';
 import { realTime, type RealTimeInput } from '../../state-machine/real-time.ts';
 import { memoryOf } from '../../tables/row-bytes.ts';
+import type { TableDefinition } from '../../tables/table.ts';
 import { defineTable } from '../../tables/define-table.ts';
 import { internKey } from './interned-keys.ts';
 import { NEEDED } from './needed-results.ts';
@@ -115,7 +116,7 @@ export function queueStatusLabel(queue: string, status: Status): string {
   return internKey(queue, status);
 }
 
-export const WORK = defineTable({
+export const WORK: TableDefinition<WorkRow> = defineTable({
   name: 'work',
   key: (row) => row.work_id,
   columns: WORK_COLUMNS,
