@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import {
   assignmentStatistics,
+  AssignmentStats,
   assignmentView,
   listAssignments,
 } from '../../projections/assignments/assignment-queries.ts';
@@ -13,14 +14,10 @@ import { STATUSES } from '../../projections/assignments/assignment-table.ts';
 import {
   type Candidate,
   explainPlacement,
+  Placement,
   rankCandidates,
 } from '../../projections/assignments/placement.ts';
-import {
-  Assignment,
-  AssignmentPage,
-  AssignmentStats,
-  Placement,
-} from '../responses/assignments.ts';
+import { Assignment, AssignmentPage } from '../responses/assignments.ts';
 import { type Endpoint, type EndpointRequest, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { list, LIST, singleItemPage } from '../endpoint/list.ts';
@@ -28,7 +25,7 @@ import { notFound, query, resourceOr404 } from '../endpoint/query.ts';
 import { objectIn } from '../endpoint/request.ts';
 import { command } from '../endpoint/write.ts';
 
-const JOB = { job_id: IDENTIFIER };
+const JOB = { job_id: Assignment.shape.job_id };
 const NEW = { method: 'POST', path: '/v1/assignments', problems: ['exists'] } as const;
 
 const assigning = withStrictChecks(command({ ...NEW, type: 'assign_job' }));
@@ -73,9 +70,9 @@ const ENDPOINTS: readonly Endpoint[] = [
     response: AssignmentPage,
     query: {
       ...LIST,
-      node: IDENTIFIER.optional(),
+      node: IDENTIFIER.optional().describe('Only assignments of this node.'),
       status: z.enum(STATUSES).optional().describe('Only assignments in this status.'),
-      job: IDENTIFIER.optional(),
+      job: IDENTIFIER.optional().describe('Only the assignment of this job.'),
     },
     consistency: 'local',
     reply: ({ group, query: asked }) => {

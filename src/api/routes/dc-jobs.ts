@@ -1,13 +1,17 @@
 /** HTTP endpoints that read jobs inside a datacenter. Managers write them through `POST /v1/commands`. */
-import { dcJobView, listDcJobs, listWorkflows } from '../../projections/dc-jobs/dc-job-queries.ts';
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
-import { DcJob, DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
+import {
+  DcJob,
+  dcJobView,
+  listDcJobs,
+  listWorkflows,
+} from '../../projections/dc-jobs/dc-job-queries.ts';
+import { DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
-
-const DC_JOB_PARAMS = { job_id: IDENTIFIER, dc_id: IDENTIFIER };
+import { DC_JOB_IDS } from '../../projections/dc-jobs/dc-job-table.ts';
+import { JOB_ID } from '../../projections/jobs/job-table.ts';
 
 export const DC_JOBS: readonly Endpoint[] = [
   query({
@@ -15,7 +19,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'listDcJobs',
     summary: 'List the jobs inside datacenters.',
     response: DcJobPage,
-    query: { ...GROUP_QUERY, ...LIST, job: IDENTIFIER.optional() },
+    query: { ...GROUP_QUERY, ...LIST, job: JOB_ID.optional().describe('Only those of this job.') },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) =>
@@ -27,7 +31,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'getDcJob',
     summary: 'Get a job inside a datacenter, as its manager coordinates it.',
     response: DcJob,
-    params: DC_JOB_PARAMS,
+    params: DC_JOB_IDS,
     query: GROUP_QUERY,
     consistency: 'linearizable',
     problems: ['not-found'],
@@ -41,7 +45,7 @@ export const DC_JOBS: readonly Endpoint[] = [
     operation: 'listWorkflows',
     summary: 'List the workflows of a job inside a datacenter, with their parts on workers.',
     response: WorkflowPage,
-    params: DC_JOB_PARAMS,
+    params: DC_JOB_IDS,
     query: { ...GROUP_QUERY, ...LIST },
     consistency: 'local',
     reply: ({ group, params, query: asked }) =>

@@ -1,32 +1,22 @@
 /** HTTP endpoints for the records that `main` keeps about other groups: job summaries and retained sealed logs. */
 import { z } from 'zod';
 import { SEALED_LOGS } from '../../projections/groups/sealed-logs.ts';
-import { GROUP_SUMMARIES, SUMMARY } from '../../projections/groups/summaries.ts';
+import { GROUP_SUMMARIES } from '../../projections/groups/summaries.ts';
 import { pageOfRows } from '../../projections/tables/page.ts';
-import { INDEX, TIME } from '../../projections/state-machine/fields.ts';
 import { pageOf } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { query } from '../endpoint/query.ts';
 
-const GroupSummary = SUMMARY.meta({
+const GroupSummary = GROUP_SUMMARIES.schema.meta({
   id: 'GroupSummary',
   description: 'The jobs of a group besides `main`, as its leader last reported them.',
 });
 
-const SealedGroup = z
-  .object({
-    id: z.string().describe('The name of the group.'),
-    incarnation: INDEX.describe(
-      'Tells groups of one name apart: read this one as `<id>@<incarnation>`.',
-    ),
-    sealed_index: INDEX.describe('The entry that sealed its log.'),
-    sealed_term: INDEX.describe('The term of that entry.'),
-    sealed_root: z.string().describe('The digest of all outcomes up to that entry.'),
-    sealed_at: TIME.describe('When `main` recorded the seal, in milliseconds since 1970.'),
-    kept_until: TIME.describe('When the log is deleted, in milliseconds since 1970.'),
-  })
-  .meta({ id: 'SealedGroup', description: 'A sealed group whose log is kept.' });
+const SealedGroup = SEALED_LOGS.schema.meta({
+  id: 'SealedGroup',
+  description: 'A sealed group whose log is kept.',
+});
 
 const NAMED = {
   ...LIST,

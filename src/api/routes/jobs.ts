@@ -2,6 +2,8 @@
 import { z } from 'zod';
 import {
   dcManager,
+  DcManager,
+  Job,
   jobView,
   listDcManagers,
   listGates,
@@ -9,14 +11,11 @@ import {
   listWorkflowResults,
 } from '../../projections/jobs/job-queries.ts';
 import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
-import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { listDatacenters } from '../../projections/nodes/datacenters.ts';
 import {
   Datacenters,
-  DcManager,
   DcManagerPage,
   GatePage,
-  Job,
   JobPage,
   WorkflowDcResultPage,
 } from '../responses/jobs.ts';
@@ -27,9 +26,10 @@ import { list, LIST } from '../endpoint/list.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
+import { DC_ID, JOB_ID } from '../../projections/jobs/job-table.ts';
 
-const JOB = { job_id: IDENTIFIER };
-const DC_JOB_PARAMS = { ...JOB, dc_id: IDENTIFIER };
+const JOB = { job_id: JOB_ID };
+const DC_JOB_PARAMS = { ...JOB, dc_id: DC_ID };
 
 const READS: readonly Endpoint[] = [
   query({
@@ -65,7 +65,7 @@ const READS: readonly Endpoint[] = [
     operation: 'listDcManagers',
     summary: 'List the managers of jobs in each datacenter (the DC-manager map).',
     response: DcManagerPage,
-    query: { ...GROUP_QUERY, ...LIST, job: IDENTIFIER.optional() },
+    query: { ...GROUP_QUERY, ...LIST, job: JOB_ID.optional().describe('Only those of this job.') },
     consistency: 'local',
     reply: ({ group, query: asked }) =>
       list(asked, (page) => listDcManagers(group.machine.tables, { ...page, job_id: asked.job })),
@@ -146,6 +146,8 @@ const PROBLEMS = [
   'conflict',
 ] as const;
 
+const TOKEN_QUERY = { token: INDEX.optional().describe('The fencing token of the caller.') };
+
 function write([type, [method, path]]: readonly [string, readonly [Method, string]]): Endpoint {
   return command({
     method,
@@ -153,7 +155,7 @@ function write([type, [method, path]]: readonly [string, readonly [Method, strin
     type,
     inAnyGroup: true,
     // Some clients drop the body of a DELETE.
-    ...(method === 'DELETE' && { query: { token: INDEX.optional() } }),
+    ...(method === 'DELETE' && { query: TOKEN_QUERY }),
     problems: PROBLEMS,
   });
 }

@@ -1,7 +1,6 @@
 /** The HTTP endpoint for job statistics. */
 import { z } from 'zod';
-import { COUNT, IDENTIFIER, TIME } from '../../projections/state-machine/fields.ts';
-import { MERGED_MAX, statsSteps } from '../../projections/stats/stat-queries.ts';
+import { MERGED_MAX, StatsStep, statsSteps } from '../../projections/stats/stat-queries.ts';
 import { checkTimestamp } from '../validation/times.ts';
 import { parseDuration } from '../../base/quantities.ts';
 import { INDEX } from '../endpoint/fields.ts';
@@ -9,6 +8,7 @@ import { validationProblem } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { query } from '../endpoint/query.ts';
+import { JOB_ID } from '../../projections/jobs/job-table.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
 const STEP_MS = 60_000;
@@ -25,23 +25,7 @@ const STEP = z
   .refine((step) => step >= 1000, 'send a duration of a second or more, such as 60 or 5m');
 
 const StatsWindows = z
-  .object({
-    items: z.array(
-      z
-        .object({
-          at: TIME.describe('The start of the step, in milliseconds since 1970.'),
-          count: COUNT.describe('The number of measurements.'),
-          rate: z.number().describe('Measurements per second.'),
-          min: z.number().describe('The smallest.'),
-          max: z.number().describe('The largest.'),
-          mean: z.number().describe('The mean.'),
-          p50: z.number().describe('The median, within 1 %.'),
-          p95: z.number().describe('The 95th percentile, within 1 %.'),
-          p99: z.number().describe('The 99th percentile, within 1 %.'),
-        })
-        .meta({ id: 'StatsStep', description: 'The measurements of all nodes in one step.' }),
-    ),
-  })
+  .object({ items: z.array(StatsStep).describe('The steps, oldest first.') })
   .meta({ id: 'StatsWindows', description: 'Steps with measurements, oldest first.' });
 
 function tooMany(): Reply {
@@ -78,7 +62,7 @@ export const STATS: readonly Endpoint[] = [
     response: StatsWindows,
     query: {
       ...GROUP_QUERY,
-      job: IDENTIFIER,
+      job: JOB_ID,
       from: A_TIME.optional().describe(
         'The start of the range, in milliseconds since 1970. By default, an hour before `to`.',
       ),

@@ -1,4 +1,5 @@
 /** Queries on job assignments. They return rows unchanged, because no column depends on the current time. */
+import { z } from 'zod';
 import {
   countsByName,
   type Page,
@@ -8,6 +9,7 @@ import {
 } from '../tables/page.ts';
 import type { IndexPart } from '../tables/ordered-index.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
+import { COUNT } from '../state-machine/fields.ts';
 import {
   type AssignmentRow,
   ASSIGNMENTS,
@@ -42,14 +44,28 @@ function selectionOf({ node_id, status }: AssignmentFilter): Selection {
   return { index: status === undefined ? 'by_assignment' : 'by_status', prefix: ofStatus };
 }
 
-export interface AssignmentStatistics {
-  readonly total: number;
-  readonly by_status: Readonly<Record<AssignmentStatus, number>>;
-  /** Counts per node, ordered by node id. `total` includes ended assignments that are still retained. */
-  readonly by_node: Readonly<Record<string, { readonly active: number; readonly total: number }>>;
-}
+const STATUS_COUNTS = Object.fromEntries(
+  STATUSES.map((status) => [status, COUNT.describe(`Assignments in the status \`${status}\`.`)]),
+) as Record<AssignmentStatus, typeof COUNT>;
 
-export function assignmentStatistics(tables: ReadonlyTables): AssignmentStatistics {
+export const AssignmentStats = z
+  .object({
+    total: COUNT.describe('All assignments, including those that are over and still kept.'),
+    by_status: z.object(STATUS_COUNTS).describe('Assignments in each status.'),
+    by_node: z
+      .record(
+        z.string(),
+        z.object({
+          active: COUNT.describe('Assignments that are not over.'),
+          total: COUNT.describe('All assignments of the node that are still kept.'),
+        }),
+      )
+      .describe('Assignments of each node.'),
+  })
+  .meta({ id: 'AssignmentStats', description: 'The number of assignments.' });
+export type AssignmentStats = z.output<typeof AssignmentStats>;
+
+export function assignmentStatistics(tables: ReadonlyTables): AssignmentStats {
   const assignments = tables.of(ASSIGNMENTS);
   return {
     total: assignments.size,

@@ -4,9 +4,20 @@
  * Ended assignments are retained for queries, up to ENDED_MAX rows and for ENDED_KEPT_MS of log time. Folds trim them a
  * few at a time, so that no single entry has to clear a backlog.
  */
+import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import {
+  CHANGED_INDEX,
+  COUNT,
+  IDENTIFIER,
+  INDEX,
+  OBJECT,
+  TIME,
+  timeWhen,
+  TOKEN,
+} from '../state-machine/fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { PLACEMENTS } from './placement.ts';
 
 /** Maximum number of active assignments. Further assignments are refused with `backpressure`. */
@@ -25,56 +36,32 @@ const TRIM_MAX = 8;
  */
 const ENDED_BYTES_MAX = 32 * 1024 * 1024;
 const TRIM_FOR_BYTES = 1000;
+const BYTE_LIMIT_SINCE = 2;
 
 export const STATUSES = ['assigned', 'running', 'completed', 'failed'] as const;
 export type AssignmentStatus = (typeof STATUSES)[number];
 
-/** The description of a job, as submitted by the caller. */
-export interface JobFields {
-  readonly job_id: string;
-  readonly job_type: string;
-  readonly board_type: string;
-  readonly num_players: number;
-  readonly config: Readonly<Record<string, unknown>>;
-}
-
-export interface AssignmentRow extends JobFields {
-  readonly node_id: string;
-  readonly status: AssignmentStatus;
-  readonly token: number;
-  readonly assigned_index: number;
-  readonly assigned_at: number;
-  readonly started_at: number | null;
-  /** Time at which the job completed or failed. */
-  readonly completed_at: number | null;
-  /** Number of reassignments, including reassignments to the same node. */
-  readonly reassigned_count: number;
-  readonly result: Readonly<Record<string, unknown>> | null;
-  readonly error: string | null;
-  readonly changed_index: number;
-}
-
-export const ASSIGNMENTS: TableDefinition<AssignmentRow> = {
+export const ASSIGNMENTS = defineTable({
   name: 'assignments',
   key: (row) => row.job_id,
-  columns: [
-    'job_id',
-    'job_type',
-    'board_type',
-    'num_players',
-    'config',
-    'node_id',
-    'status',
-    'token',
-    'assigned_index',
-    'assigned_at',
-    'started_at',
-    'completed_at',
-    'reassigned_count',
-    'result',
-    'error',
-    'changed_index',
-  ],
+  columns: {
+    job_id: PLACEMENTS.schema.shape.job_id,
+    job_type: IDENTIFIER.describe('The kind of job.'),
+    board_type: IDENTIFIER.describe('The board of the game.'),
+    num_players: z.int().min(1).max(1000).describe('The number of players.'),
+    config: OBJECT.describe('Any JSON object, for the node that runs the job.'),
+    node_id: IDENTIFIER.describe('The node that the job is assigned to.'),
+    status: z.enum(STATUSES).describe('The status of the job.'),
+    token: TOKEN,
+    assigned_index: INDEX.describe('The entry that assigned the job to this node.'),
+    assigned_at: timeWhen('the job was assigned to this node'),
+    started_at: TIME.nullable().describe('When this node started it, in milliseconds since 1970.'),
+    completed_at: TIME.nullable().describe('When the job ended, in milliseconds since 1970.'),
+    reassigned_count: COUNT.describe('The number of reassignments, also to the same node.'),
+    result: OBJECT.nullable().describe('The result; null unless the job completed.'),
+    error: z.string().nullable().describe('The reason; null unless the job failed.'),
+    changed_index: CHANGED_INDEX,
+  },
   indexes: {
     by_assignment: ['assigned_index'],
     by_node: ['node_id', 'status', 'assigned_index'],
@@ -87,7 +74,8 @@ export const ASSIGNMENTS: TableDefinition<AssignmentRow> = {
     active_on_node: (row) => (row.completed_at === null ? row.node_id : undefined),
   },
   heavy: { columns: ['config', 'result', 'error'], isEnded: (row) => row.completed_at !== null },
-};
+});
+export type AssignmentRow = RowOf<typeof ASSIGNMENTS>;
 
 export function activeCount(tables: ReadonlyTables): number {
   const assignments = tables.of(ASSIGNMENTS);
@@ -111,7 +99,7 @@ export function updateAssignment(
  */
 export function retireAssignment(tables: WritableTables, job_id: string, moment: Moment): void {
   const placed = tables.of(PLACEMENTS).get(job_id);
-  if (placed !== undefined && moment.rules >= 2)
+  if (placed !== undefined && moment.rules >= BYTE_LIMIT_SINCE)
     tables.of(PLACEMENTS).put({ ...placed, is_ended: true });
   trimAssignments(tables, moment);
 }
@@ -137,7 +125,7 @@ function removeAssignment(tables: WritableTables, job_id: string): void {
 /** Reports whether ended assignments exceed the byte limit. Rules version 1 has no byte limit. */
 function exceedsByteLimit(tables: ReadonlyTables, { rules }: Moment): boolean {
   return (
-    rules >= 2 &&
+    rules >= BYTE_LIMIT_SINCE &&
     tables.of(ASSIGNMENTS).endedPayloadBytes + tables.of(PLACEMENTS).endedPayloadBytes >
       ENDED_BYTES_MAX
   );

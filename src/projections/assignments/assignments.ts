@@ -14,8 +14,8 @@
  * start nor end the job.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { IDENTIFIER, OBJECT, TOKEN } from '../state-machine/fields.ts';
+import { type Refusal, type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -23,74 +23,88 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from '../state-machine/projection.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import {
   ACTIVE_MAX,
   activeCount,
   type AssignmentRow,
   ASSIGNMENTS,
-  updateAssignment,
-  type JobFields,
   retireAssignment,
   trimAssignments,
+  updateAssignment,
 } from './assignment-table.ts';
 import {
   type Candidate,
   CANDIDATES_MAX,
   candidateSchema,
+  findRuledOut,
   firstFit,
   PLACEMENTS,
+  RULED_OUT_SINCE,
   type RuledOutNode,
-  findRuledOut,
 } from './placement.ts';
 import { chooseNextNode, findEligibleNodes } from './next-node.ts';
-import { dueMoves, isGoneNode } from './stranded.ts';
+import { dueMoves, isGoneNode, STRANDED_MOVES_SINCE } from './stranded.ts';
 
 /** Suggested retry delay when the table is full. Space frees up as jobs end. */
 const RETRY_SECONDS = 10;
 
-interface AssignmentHolder {
-  readonly job_id: string;
-  readonly node_id: string;
-  readonly token: number;
-}
+const COLUMN = ASSIGNMENTS.schema.shape;
+const HOLDER = { job_id: COLUMN.job_id, node_id: COLUMN.node_id, token: TOKEN };
+const RESULT = OBJECT.describe('The result of the job.');
+const ERROR = z.string().max(10_000).describe('The reason for the failure.');
 
-type Facts =
-  | ({ readonly type: 'job_assigned' } & JobFields & AssignmentHolder)
-  | {
-      readonly type: 'job_placed';
-      readonly job_id: string;
-      readonly chosen: string;
-      readonly candidates: readonly Candidate[];
-      /** Since rules version 2. */
-      readonly ruled_out?: readonly RuledOutNode[];
-    }
-  | ({ readonly type: 'job_started' } & AssignmentHolder)
-  | ({
-      readonly type: 'job_assignment_completed';
-      readonly result: Readonly<Record<string, unknown>>;
-    } & AssignmentHolder)
-  | ({ readonly type: 'job_assignment_failed'; readonly error: string } & AssignmentHolder)
-  | ({
-      readonly type: 'job_reassigned';
-      readonly from_node_id: string;
-      readonly reassigned_count: number;
-    } & AssignmentHolder);
+const FACTS = {
+  job_assigned: fact('A new job was assigned to a node.', {
+    ...HOLDER,
+    job_type: COLUMN.job_type,
+    board_type: COLUMN.board_type,
+    num_players: COLUMN.num_players,
+    config: COLUMN.config,
+  }),
+  job_placed: fact('The node of a new job was chosen among candidates.', {
+    ...PLACEMENTS.schema.pick({ job_id: true, chosen: true, candidates: true }).shape,
+    // Absent before `RULED_OUT_SINCE`.
+    ruled_out: PLACEMENTS.schema.shape.ruled_out.exactOptional(),
+  }),
+  job_started: fact('A node started its job.', HOLDER),
+  job_assignment_completed: fact('A node completed its job.', { ...HOLDER, result: RESULT }),
+  job_assignment_failed: fact('A node reported that its job failed.', { ...HOLDER, error: ERROR }),
+  job_reassigned: fact('A job was assigned again, with a new token.', {
+    ...HOLDER,
+    from_node_id: IDENTIFIER.describe('The node that had the job before.'),
+    reassigned_count: COLUMN.reassigned_count,
+  }),
+};
+type Facts = FactOf<typeof FACTS>;
 
-const OBJECT = z.record(z.string(), z.unknown());
+const NO_CANDIDATE = {
+  code: 'conflict',
+  remedy: 'name other candidates, or try again when one is free',
+} as const;
+
+const REFUSALS = {
+  unfit: { ...NO_CANDIDATE, detail: 'no candidate may take the job' },
+  ruledOut: { ...NO_CANDIDATE, detail: 'no candidate may take the job: %s' },
+  assigned: {
+    code: 'exists',
+    detail: 'the job is assigned already',
+    remedy: 'move it with reassign_job, or choose another job_id',
+  },
+} as const satisfies Record<string, RefusalReason>;
 
 const jobSchema = z.object({
-  job_id: IDENTIFIER,
-  job_type: IDENTIFIER.default('selfplay'),
-  board_type: IDENTIFIER.default('square8'),
-  num_players: z.int().min(1).max(1000).default(2),
-  config: OBJECT.default({}),
+  job_id: COLUMN.job_id,
+  job_type: COLUMN.job_type.default('selfplay'),
+  board_type: COLUMN.board_type.default('square8'),
+  num_players: COLUMN.num_players.default(2),
+  config: COLUMN.config.default({}),
 });
 
 /** Returns a refusal if the job id is already in use or too many assignments are active. */
-function checkAssignable({ job_id }: JobFields, tables: ReadonlyTables): Refusal | undefined {
+function checkAssignable(job_id: string, tables: ReadonlyTables): Refusal | undefined {
   const row = tables.of(ASSIGNMENTS).get(job_id);
-  if (row !== undefined)
-    return refuse('exists', 'the job is assigned already', { node_id: row.node_id });
+  if (row !== undefined) return refuseFor(REFUSALS.assigned, { node_id: row.node_id });
   return activeCount(tables) >= ACTIVE_MAX
     ? refuse('backpressure', 'too many jobs are assigned', {
         limit: ACTIVE_MAX,
@@ -99,10 +113,10 @@ function checkAssignable({ job_id }: JobFields, tables: ReadonlyTables): Refusal
     : undefined;
 }
 
-const assignSchema = jobSchema.extend({ node_id: IDENTIFIER });
+const assignSchema = jobSchema.extend({ node_id: COLUMN.node_id });
 
 function assign(ctx: RuleContext, job: z.output<typeof assignSchema>): Decision {
-  const obstacle = checkAssignable(job, ctx.tables);
+  const obstacle = checkAssignable(job.job_id, ctx.tables);
   if (obstacle !== undefined) return obstacle;
   ctx.emit<Facts>({ type: 'job_assigned', ...job, token: ctx.token });
   return undefined;
@@ -110,7 +124,7 @@ function assign(ctx: RuleContext, job: z.output<typeof assignSchema>): Decision 
 
 const placeSchema = jobSchema.extend({
   /** Sorted best first, as returned by `rankCandidates`. */
-  candidates: z.array(candidateSchema).max(CANDIDATES_MAX),
+  candidates: z.array(candidateSchema).max(CANDIDATES_MAX).describe('The nodes to choose from.'),
 });
 
 /** Used under rules version 1, which has no `nodes` table and rules out no candidate. */
@@ -119,7 +133,9 @@ const NONE_RULED_OUT: { readonly ruled_out?: readonly RuledOutNode[] } = {};
 function place(ctx: RuleContext, { candidates, ...job }: z.output<typeof placeSchema>): Decision {
   // Rules version 1 uses only the candidate data in the command.
   const known =
-    ctx.rules < 2 ? NONE_RULED_OUT : { ruled_out: findRuledOut(ctx.tables, candidates) };
+    ctx.rules < RULED_OUT_SINCE
+      ? NONE_RULED_OUT
+      : { ruled_out: findRuledOut(ctx.tables, candidates) };
   const chosen = firstFit(candidates, known.ruled_out);
   if (chosen === undefined) return refuseNoCandidate(candidates, known.ruled_out);
   const { node_id } = chosen;
@@ -135,9 +151,9 @@ function refuseNoCandidate(
   ruled_out: readonly RuledOutNode[] = [],
 ): Refusal {
   const about = { candidates: candidates.length };
-  if (ruled_out.length === 0) return refuse('conflict', 'no candidate may take the job', about);
+  if (ruled_out.length === 0) return refuseFor(REFUSALS.unfit, about);
   const reasons = ruled_out.map(({ node_id, reason }) => `${node_id} is ${reason}`).join(', ');
-  return refuse('conflict', `no candidate may take the job: ${reasons}`, { ...about, ruled_out });
+  return refuseFor(REFUSALS.ruledOut, { ...about, ruled_out }, reasons);
 }
 
 /** Maximum number of jobs that one entry moves off a node that died or left. */
@@ -163,7 +179,7 @@ export function moveJobsOf(ctx: RuleContext, from_node_id: string): void {
   }
 }
 
-const heldSchema = z.object({ job_id: IDENTIFIER, token: TOKEN });
+const heldSchema = z.object({ job_id: COLUMN.job_id, token: TOKEN });
 type Claim = z.output<typeof heldSchema>;
 type HolderCheck = { readonly kind: 'held'; readonly row: AssignmentRow } | Refusal;
 
@@ -203,7 +219,7 @@ function start(ctx: RuleContext, claim: Claim): Decision {
   });
 }
 
-const completeSchema = heldSchema.extend({ result: OBJECT.default({}) });
+const completeSchema = heldSchema.extend({ result: RESULT.default({}) });
 
 function complete(ctx: RuleContext, claim: z.output<typeof completeSchema>): Decision {
   return decideAsHolder(ctx, claim, ({ job_id, node_id, token }) => {
@@ -213,7 +229,7 @@ function complete(ctx: RuleContext, claim: z.output<typeof completeSchema>): Dec
   });
 }
 
-const failSchema = heldSchema.extend({ error: z.string().max(10_000).default('') });
+const failSchema = heldSchema.extend({ error: ERROR.default('') });
 
 function fail(ctx: RuleContext, claim: z.output<typeof failSchema>): Decision {
   return decideAsHolder(ctx, claim, ({ job_id, node_id, token }) => {
@@ -223,7 +239,7 @@ function fail(ctx: RuleContext, claim: z.output<typeof failSchema>): Decision {
   });
 }
 
-const reassignSchema = heldSchema.extend({ node_id: IDENTIFIER });
+const reassignSchema = heldSchema.extend({ node_id: COLUMN.node_id });
 
 function reassign(ctx: RuleContext, claim: z.output<typeof reassignSchema>): Decision {
   return decideAsHolder(ctx, claim, (row) => {
@@ -307,8 +323,8 @@ export const assignments = projection<Facts>({
       origin: 'duty',
       traffic: 'control',
       whenFull: 'accept',
-      since: 3,
-      schema: z.object({ node_id: IDENTIFIER }),
+      since: STRANDED_MOVES_SINCE,
+      schema: z.object({ node_id: IDENTIFIER.describe('The node that died or left.') }),
       decide: (ctx, { node_id }) => {
         if (isGoneNode(ctx.tables, node_id)) moveJobsOf(ctx, node_id);
         return undefined;
@@ -316,6 +332,8 @@ export const assignments = projection<Facts>({
     }),
   },
   due: dueMoves,
+  refusals: REFUSALS,
+  facts: FACTS,
   folds: {
     job_assigned: (tables, { type: _type, ...assigned }, moment) => {
       tables.of(ASSIGNMENTS).put({

@@ -6,11 +6,11 @@
  * placement can be explained later.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/fields.ts';
+import { IDENTIFIER, INDEX } from '../state-machine/fields.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import { NODES, type UnavailableReason, unavailableReasonOf } from '../nodes/node-table.ts';
+import { NODES, unavailableReasonOf } from '../nodes/node-table.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 
 /** Load above which a node receives no new jobs, in thousandths of full load. */
 export const LOAD_MILLI_MAX = 800;
@@ -19,56 +19,74 @@ export const CANDIDATES_MAX = 100;
 
 const MILLI = z.int().min(0).max(1_000_000);
 
-export const candidateSchema = z.object({
-  node_id: IDENTIFIER,
-  gpu_model: z.string().max(128).nullable().default(null),
-  /** GPU power, in thousandths of one H100. */
-  gpu_power: MILLI,
-  /** Free capacity, in thousandths of a job slot. */
-  capacity_free: MILLI,
-  /** Load, in thousandths of the node's full load. */
-  load: MILLI,
-  draining: z.boolean().default(false),
+const CANDIDATE = z.object({
+  node_id: IDENTIFIER.describe('The id of the node.'),
+  gpu_model: z.string().max(128).nullable().describe('The GPU model; null: none.'),
+  gpu_power: MILLI.describe('The power of the GPU in thousandths of an H100.'),
+  capacity_free: MILLI.describe('Free job slots, in thousandths.'),
+  load: MILLI.describe(`In thousandths of full load. Above ${LOAD_MILLI_MAX}, it gets no new job.`),
+  draining: z.boolean().describe('The node is to get no new job.'),
+});
+
+export const candidateSchema = CANDIDATE.extend({
+  gpu_model: CANDIDATE.shape.gpu_model.default(null),
+  draining: CANDIDATE.shape.draining.default(false),
 });
 export type Candidate = Readonly<z.output<typeof candidateSchema>>;
 
-export interface PlacementRow {
-  readonly job_id: string;
-  /** Id of the chosen node. */
-  readonly chosen: string;
-  readonly candidates: readonly Candidate[];
-  readonly placed_index: number;
-  /** Candidates that the `nodes` table ruled out, each with the reason at the time of placement. */
-  readonly ruled_out: readonly RuledOutNode[];
-  /** True once the assignment has ended. The row is then retained only to explain the placement. */
-  readonly is_ended: boolean;
-}
+/** The rules version since which the `nodes` table can rule out a candidate. */
+export const RULED_OUT_SINCE = 2;
+
+const REASONS = [
+  'overloaded',
+  'benched',
+  'suspect',
+  'dead',
+  'left',
+  'drained',
+  'degraded',
+] as const;
+const RULED_OUT = z.object({
+  node_id: CANDIDATE.shape.node_id,
+  reason: z.enum(REASONS).describe('Why the node could not accept a job at that time.'),
+});
+export type RuledOutNode = Readonly<z.output<typeof RULED_OUT>>;
 
 /** Estimated memory of a candidate in bytes, excluding its two strings. */
 const CANDIDATE_BYTES = 128;
 
-function placementBytes({ candidates, ruled_out }: PlacementRow): number {
+function placementBytes(candidates: readonly Candidate[], ruledOut: number): number {
   const texts = candidates.reduce(
     (sum, { node_id, gpu_model }) => sum + memoryOf(node_id) + memoryOf(gpu_model),
     0,
   );
-  return texts + CANDIDATE_BYTES * (candidates.length + ruled_out.length);
+  return texts + CANDIDATE_BYTES * (candidates.length + ruledOut);
 }
 
-export const PLACEMENTS: TableDefinition<PlacementRow> = {
+export const PLACEMENTS = defineTable({
   name: 'placements',
   key: (row) => row.job_id,
-  columns: ['job_id', 'chosen', 'candidates', 'placed_index', 'ruled_out', 'is_ended'],
-  later: { ruled_out: { since: 2, before: [] }, is_ended: { since: 2, before: false } },
-  heavy: { columns: [], extraBytes: placementBytes, isEnded: (row) => row.is_ended },
-};
+  columns: {
+    job_id: IDENTIFIER.describe('The id of the job.'),
+    chosen: IDENTIFIER.describe('The node that got the job.'),
+    candidates: z.array(CANDIDATE).describe('The nodes that were considered, best first.'),
+    placed_index: INDEX.describe('The entry that placed the job.'),
+    ruled_out: z.array(RULED_OUT).describe('The candidates that were unavailable.').readonly(),
+    is_ended: z.boolean().describe('The job has ended. The row only explains its placement.'),
+  },
+  later: {
+    ruled_out: { since: RULED_OUT_SINCE, before: [] },
+    is_ended: { since: 2, before: false },
+  },
+  heavy: {
+    columns: [],
+    extraBytes: (row) => placementBytes(row.candidates, row.ruled_out.length),
+    isEnded: (row) => row.is_ended,
+  },
+});
+export type PlacementRow = RowOf<typeof PLACEMENTS>;
 
 type Unfitness = 'draining' | 'overloaded';
-
-export interface RuledOutNode {
-  readonly node_id: string;
-  readonly reason: UnavailableReason;
-}
 
 /**
  * Returns the candidates that cannot accept a job according to the `nodes` table, regardless of their data in the
@@ -125,19 +143,19 @@ export function firstFit(
   );
 }
 
-type Verdict = Unfitness | UnavailableReason | 'chosen' | 'ranked lower';
+const VERDICTS = ['chosen', 'ranked lower', 'draining', ...REASONS] as const;
+type Verdict = (typeof VERDICTS)[number];
 
-export interface ExplainedCandidate extends Candidate {
-  readonly score: number;
-  readonly verdict: Verdict;
-}
+const EXPLAINED = CANDIDATE.extend({
+  score: z.number().describe('GPU power times free capacity.'),
+  verdict: z.enum(VERDICTS).describe('Why the node got the job or not.'),
+});
 
-export interface PlacementExplanation {
-  readonly job_id: string;
-  readonly chosen: string;
-  readonly placed_index: number;
-  readonly candidates: readonly ExplainedCandidate[];
-}
+export const Placement = PLACEMENTS.schema
+  .pick({ job_id: true, chosen: true, placed_index: true })
+  .extend({ candidates: z.array(EXPLAINED).describe('The candidates, best first.') })
+  .meta({ id: 'Placement', description: 'The reason for a placement.' });
+export type Placement = z.output<typeof Placement>;
 
 function verdictOn(candidate: Candidate, { chosen, ruled_out }: PlacementRow): Verdict {
   if (candidate.node_id === chosen) return 'chosen';
@@ -146,10 +164,7 @@ function verdictOn(candidate: Candidate, { chosen, ruled_out }: PlacementRow): V
 }
 
 /** Explains the placement of a job. Returns undefined if the job was assigned directly to a named node. */
-export function explainPlacement(
-  tables: ReadonlyTables,
-  job_id: string,
-): PlacementExplanation | undefined {
+export function explainPlacement(tables: ReadonlyTables, job_id: string): Placement | undefined {
   const row = tables.of(PLACEMENTS).get(job_id);
   if (row === undefined) return undefined;
   const { ruled_out: _ruledOut, is_ended: _isEnded, ...placement } = row;

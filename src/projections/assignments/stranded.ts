@@ -1,5 +1,5 @@
 /** Finds the assignments that are still on a node that died or left, because no node could take them or too many had to move. */
-import { NODES, type NodeRow } from '../nodes/node-table.ts';
+import { type NodeRow, NODES } from '../nodes/node-table.ts';
 import {
   type Due,
   type Moment,
@@ -8,6 +8,9 @@ import {
 } from '../state-machine/projection.ts';
 import { ASSIGNMENTS } from './assignment-table.ts';
 import { hasEligibleNode } from './next-node.ts';
+
+/** The rules version since which a duty moves stranded assignments. */
+export const STRANDED_MOVES_SINCE = 3;
 
 /** Maximum number of nodes per round of duties. Each gets an entry of its own. */
 const NODES_PER_ROUND = 10;
@@ -31,7 +34,7 @@ function strandedNodes(tables: ReadonlyTables): readonly string[] {
 }
 
 export function dueMoves(tables: ReadonlyTables, { rules, at }: Moment): Due {
-  const stranded = rules < 3 ? [] : strandedNodes(tables);
+  const stranded = rules < STRANDED_MOVES_SINCE ? [] : strandedNodes(tables);
   if (stranded.length === 0 || !hasEligibleNode(tables)) return NOTHING_DUE;
   const first = stranded.toSorted().slice(0, NODES_PER_ROUND);
   return {

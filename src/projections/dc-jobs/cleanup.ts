@@ -13,16 +13,19 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from '../state-machine/projection.ts';
-import { DC_JOBS, type DcJobKey } from './dc-job-table.ts';
+import { COUNT } from '../state-machine/fields.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { DC_JOB_IDS, DC_JOBS } from './dc-job-table.ts';
 
 /** How long an ended job can still be queried. */
 const KEPT_SECONDS = 24 * 60 * 60;
 /** The maximum number of jobs of each kind that one entry deletes. A larger backlog takes several entries. */
 const DELETED_MAX = 100;
 
-export interface DcJobForgotten extends DcJobKey {
-  readonly type: 'dc_job_forgotten';
-}
+export const CLEANUP_FACTS = {
+  dc_job_forgotten: fact('A job inside a datacenter was deleted with its workflows.', DC_JOB_IDS),
+};
+type DcJobForgotten = FactOf<typeof CLEANUP_FACTS>;
 
 interface Ended {
   readonly ended_at: number | null;
@@ -63,6 +66,8 @@ export const cleanupOldJobs = command({
   traffic: 'control',
   whenFull: 'accept',
   since: 2,
-  schema: z.object({ max_age_seconds: z.int().min(0).default(KEPT_SECONDS) }),
+  schema: z.object({
+    max_age_seconds: COUNT.default(KEPT_SECONDS).describe('The least time since a job ended.'),
+  }),
   decide: (ctx, { max_age_seconds }) => cleanUp(ctx, max_age_seconds),
 });

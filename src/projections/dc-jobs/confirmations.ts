@@ -4,6 +4,8 @@ import { type Refusal, type RefusalReason, refuseFor } from '../state-machine/ou
 import type { RuleContext } from '../state-machine/projection.ts';
 import { DC_JOBS, dcJobKey, type DcJobKey, type DcJobRow } from './dc-job-table.ts';
 
+const REQUIRED_CONFIRMATIONS_SINCE = 3;
+
 export const UNCONFIRMED = {
   code: 'conflict',
   detail: 'the job lacks confirmations',
@@ -24,7 +26,8 @@ export function checkConfirmed(
   place: DcJobKey,
 ): Refusal | undefined {
   const row = tables.of(DC_JOBS).get(dcJobKey(place));
-  if (rules < 3 || row === undefined || !lacksConfirmations(row)) return undefined;
+  if (rules < REQUIRED_CONFIRMATIONS_SINCE || row === undefined || !lacksConfirmations(row))
+    return undefined;
   const { confirmations, confirmed_by } = row;
   return refuseFor(UNCONFIRMED, { confirmations, confirmed_by });
 }

@@ -4,11 +4,11 @@
  */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { type ClaimKey, JOB_CLAIMS, claimKey } from '../jobs/claim-table.ts';
+import { type ClaimKey, claimKey, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { checkToken } from '../jobs/claims.ts';
 import { checkLegal, isEnd, type JobStatus, type State } from '../jobs/job-states.ts';
-import { JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
+import { DC_ID, JOB_ID, JOBS } from '../jobs/job-table.ts';
+import { TOKEN } from '../state-machine/fields.ts';
 import type { Refusal } from '../state-machine/outcome.ts';
 import {
   command,
@@ -18,9 +18,10 @@ import {
   type RuleContext,
   type WhenFull,
 } from '../state-machine/projection.ts';
+import { WORKFLOW_ID } from '../jobs/result-table.ts';
 import {
-  LEGAL_DC_JOB_COMMANDS,
   type DcJobCommand,
+  LEGAL_DC_JOB_COMMANDS,
   LEGAL_WORKFLOW_COMMANDS,
   type WorkflowCommand,
 } from './dc-job-states.ts';
@@ -28,13 +29,14 @@ import {
   DC_JOBS,
   dcJobKey,
   type DcJobKey,
+  PARTS_SINCE,
   workflowKey,
   type WorkflowKey,
   WORKFLOWS,
 } from './dc-job-table.ts';
 
 /** Identifies a job in a datacenter. `dc_id` has a default for deployments with a single datacenter. */
-export const DC_JOB_KEY = z.object({ job_id: IDENTIFIER, dc_id: IDENTIFIER.default('local') });
+export const DC_JOB_KEY = z.object({ job_id: JOB_ID, dc_id: DC_ID.default('local') });
 
 /** Identifies a job in a datacenter, with the optional fencing token of its leader. */
 export const DC_JOB = DC_JOB_KEY.extend({
@@ -44,7 +46,7 @@ export const DC_JOB = DC_JOB_KEY.extend({
       'The token of the manager that leads the job. The command is refused if another manager took over.',
     ),
 });
-export const WORKFLOW = DC_JOB.extend({ workflow_id: IDENTIFIER });
+export const WORKFLOW = DC_JOB.extend({ workflow_id: WORKFLOW_ID });
 
 interface Spec<Schema extends z.ZodType<DcJobKey>> {
   readonly summary: string;
@@ -84,7 +86,12 @@ function checkCommand(ctx: RuleContext, place: DcJobKey, name: DcJobCommand): Re
  */
 function hasEndedAs({ tables, rules }: RuleContext, place: DcJobKey, status: JobStatus): boolean {
   const job = tables.of(JOBS).get(place.job_id);
-  return rules >= 3 && job !== undefined && isEnd(job.status) && statusOf(tables, place) === status;
+  return (
+    rules >= PARTS_SINCE &&
+    job !== undefined &&
+    isEnd(job.status) &&
+    statusOf(tables, place) === status
+  );
 }
 
 function statusOf(tables: ReadonlyTables, place: DcJobKey): State<JobStatus> {

@@ -1,6 +1,7 @@
 /** Queries for jobs inside a datacenter. */
+import { z } from 'zod';
 import { heldClaim } from '../jobs/claim-table.ts';
-import { type JobLeader, leaderIn } from '../jobs/job-queries.ts';
+import { JobLeader, leaderIn } from '../jobs/job-queries.ts';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
 import { dcJobChanged, dcJobLeader } from './dc-job-command.ts';
@@ -9,21 +10,24 @@ import {
   dcJobKey,
   type DcJobKey,
   type DcJobRow,
-  type SubWorkflowRow,
   SUB_WORKFLOWS,
   type WorkflowRow,
   WORKFLOWS,
 } from './dc-job-table.ts';
 
-export interface DcJobView extends DcJobRow {
-  /** The manager that leads the job, or null if there is none. */
-  readonly leader: JobLeader | null;
-}
+export const DcJob = DC_JOBS.schema
+  .extend({ leader: JobLeader.nullable().describe('The manager that leads the job; null: none.') })
+  .meta({ id: 'DcJob', description: 'A job inside a datacenter.' });
+export type DcJobView = Readonly<z.output<typeof DcJob>>;
 
-export interface WorkflowView extends WorkflowRow {
-  /** The parts of the workflow, one per worker. */
-  readonly sub_workflows: readonly Omit<SubWorkflowRow, 'job_id' | 'dc_id' | 'workflow_id'>[];
-}
+const SubWorkflow = SUB_WORKFLOWS.schema
+  .omit({ job_id: true, dc_id: true, workflow_id: true })
+  .meta({ id: 'SubWorkflow', description: 'The part of a workflow that one worker runs.' });
+
+export const Workflow = WORKFLOWS.schema
+  .extend({ sub_workflows: z.array(SubWorkflow).describe('Its parts, one for each worker.') })
+  .meta({ id: 'Workflow', description: 'A workflow of a job.' });
+export type WorkflowView = Readonly<z.output<typeof Workflow>>;
 
 /** Returns the view of a job, or undefined if the datacenter has no such job. */
 export function dcJobView(

@@ -1,11 +1,16 @@
 /** Tables for jobs inside a datacenter, their workflows, and the sub-workflows that run on workers. */
+import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import { isEnd, type JobStatus } from '../jobs/job-states.ts';
+import { isEnd } from '../jobs/job-states.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
-import type { Json } from '../work-queue/items/work-item.ts';
-import type { WorkflowStatus } from './dc-job-states.ts';
+import { BOUNDED_JSON } from '../jobs/job-command.ts';
+import { CHANGED_INDEX, COUNT, IDENTIFIER } from '../state-machine/fields.ts';
+import { DC_ID, JOB_COLUMN, JOB_ID } from '../jobs/job-table.ts';
+import { JSON_OBJECT, TEXT } from '../work-queue/items/work-item.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { WORKFLOW_ID } from '../jobs/result-table.ts';
+import { WORKFLOW_STATUSES } from './dc-job-states.ts';
 
 /**
  * The maximum number of datacenter jobs. At the limit, the job that ended first is evicted. If no job has ended, new
@@ -18,59 +23,42 @@ export const ALL_WORKFLOWS_MAX = 100_000;
 /** The maximum number of workers per workflow. `ALL_SUB_WORKFLOWS_MAX` limits the total of sub-workflows. */
 export const WORKERS_MAX = 1000;
 export const ALL_SUB_WORKFLOWS_MAX = 100_000;
+const CONFIRMATIONS_MAX = 64;
 
-export interface DcJobKey {
-  readonly job_id: string;
-  readonly dc_id: string;
-}
+/** The rules version since which the cancellation and the end of a job reach its parts (`parts.ts`). */
+export const PARTS_SINCE = 3;
 
-export interface DcJobRow extends DcJobKey {
-  readonly status: JobStatus;
-  /** The submitted job definition, or null for a job that is only tracked here and was submitted to another manager. */
-  readonly submission: Json | null;
-  readonly callback_addr: string | null;
-  /** The number of nodes that must confirm free capacity before the job is dispatched. */
-  readonly confirmations: number;
-  /** The nodes that have confirmed. */
-  readonly confirmed_by: readonly string[];
-  readonly workflows_total: number;
-  readonly workflows_completed: number;
-  readonly workflows_failed: number;
-  readonly workflows_cancelled: number;
-  /** Data shared by the job's workflows. */
-  readonly context: Json;
-  /** Incremented on each update of the context. */
-  readonly layer_version: number;
-  readonly created_at: number;
-  readonly ended_at: number | null;
-  readonly changed_index: number;
-}
+export const DC_JOB_IDS = { job_id: JOB_ID, dc_id: DC_ID };
+export type DcJobKey = Readonly<Record<keyof typeof DC_JOB_IDS, string>>;
 
 export function dcJobKey({ job_id, dc_id }: DcJobKey): string {
   return `${job_id}/${dc_id}`;
 }
 
-export const DC_JOBS: TableDefinition<DcJobRow> = {
+export const DC_JOBS = defineTable({
   name: 'dc_jobs',
   key: dcJobKey,
-  columns: [
-    'job_id',
-    'dc_id',
-    'status',
-    'submission',
-    'callback_addr',
-    'confirmations',
-    'confirmed_by',
-    'workflows_total',
-    'workflows_completed',
-    'workflows_failed',
-    'workflows_cancelled',
-    'context',
-    'layer_version',
-    'created_at',
-    'ended_at',
-    'changed_index',
-  ],
+  columns: {
+    ...DC_JOB_IDS,
+    status: JOB_COLUMN.status,
+    submission: JSON_OBJECT.nullable().describe(
+      'The submitted parameters; null: another manager has them.',
+    ),
+    callback_addr: JOB_COLUMN.callback_addr,
+    confirmations: COUNT.max(CONFIRMATIONS_MAX).describe(
+      'The number of nodes that must confirm free capacity before the job is dispatched.',
+    ),
+    confirmed_by: z.array(IDENTIFIER).describe('The nodes that have confirmed.').readonly(),
+    workflows_total: COUNT.describe('The number of workflows of the job.'),
+    workflows_completed: COUNT.describe('Workflows whose first end was `completed`.'),
+    workflows_failed: COUNT.describe('Workflows whose first end was `failed`.'),
+    workflows_cancelled: COUNT.describe('Workflows whose first end was `cancelled`.'),
+    context: JSON_OBJECT.describe('The data that the workflows of the job share.'),
+    layer_version: COUNT.describe('The number of updates of the context.'),
+    created_at: JOB_COLUMN.created_at,
+    ended_at: JOB_COLUMN.ended_at,
+    changed_index: CHANGED_INDEX,
+  },
   since: 2,
   indexes: {
     by_id: ['job_id', 'dc_id'],
@@ -85,77 +73,55 @@ export const DC_JOBS: TableDefinition<DcJobRow> = {
     'context',
   ),
   counters: { status: (row) => row.status },
-};
+});
+export type DcJobRow = RowOf<typeof DC_JOBS>;
 
-export interface WorkflowKey extends DcJobKey {
-  readonly workflow_id: string;
-}
-
-export interface WorkflowRow extends WorkflowKey {
-  readonly name: string;
-  readonly workflow: Json;
-  readonly status: WorkflowStatus;
-  /** True once the workflow's first end was added to the job's counters. A retry is not counted again. */
-  readonly is_counted: boolean;
-  readonly error: string | null;
-  readonly changed_index: number;
-}
+export const WORKFLOW_IDS = { ...DC_JOB_IDS, workflow_id: WORKFLOW_ID };
+export type WorkflowKey = Readonly<Record<keyof typeof WORKFLOW_IDS, string>>;
 
 export function workflowKey({ workflow_id, ...job }: WorkflowKey): string {
   return `${dcJobKey(job)}/${workflow_id}`;
 }
 
-export const WORKFLOWS: TableDefinition<WorkflowRow> = {
+export const WORKFLOWS = defineTable({
   name: 'workflows',
   key: workflowKey,
-  columns: [
-    'job_id',
-    'dc_id',
-    'workflow_id',
-    'name',
-    'workflow',
-    'status',
-    'is_counted',
-    'error',
-    'changed_index',
-  ],
+  columns: {
+    ...WORKFLOW_IDS,
+    name: TEXT.describe('A readable name of the workflow.'),
+    workflow: BOUNDED_JSON.describe('The work to do: any JSON object.'),
+    status: z.enum(WORKFLOW_STATUSES).describe('The status of the workflow.'),
+    is_counted: z.boolean().describe('The counters of the job include its first end.'),
+    error: TEXT.nullable().describe('The error that came with this status, if any.'),
+    changed_index: CHANGED_INDEX,
+  },
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id'] },
   heavy: countedColumns('job_id', 'dc_id', 'workflow_id', 'name', 'workflow', 'error'),
+});
+export type WorkflowRow = RowOf<typeof WORKFLOWS>;
+
+export const SUB_WORKFLOW_IDS = {
+  ...WORKFLOW_IDS,
+  worker_id: IDENTIFIER.describe('The worker that runs this part of the workflow.'),
 };
-
-export interface SubWorkflowKey extends WorkflowKey {
-  readonly worker_id: string;
-}
-
-/** The part of a workflow that one worker runs. */
-export interface SubWorkflowRow extends SubWorkflowKey {
-  readonly cores_allocated: number;
-  readonly progress: Json | null;
-  /** The sequence number of the newest progress report. Older reports are ignored. */
-  readonly progress_sequence: number;
-  readonly result: Json | null;
-  readonly changed_index: number;
-}
+export type SubWorkflowKey = Readonly<Record<keyof typeof SUB_WORKFLOW_IDS, string>>;
 
 export function subWorkflowKey({ worker_id, ...workflow }: SubWorkflowKey): string {
   return `${workflowKey(workflow)}/${worker_id}`;
 }
 
-export const SUB_WORKFLOWS: TableDefinition<SubWorkflowRow> = {
+export const SUB_WORKFLOWS = defineTable({
   name: 'sub_workflows',
   key: subWorkflowKey,
-  columns: [
-    'job_id',
-    'dc_id',
-    'workflow_id',
-    'worker_id',
-    'cores_allocated',
-    'progress',
-    'progress_sequence',
-    'result',
-    'changed_index',
-  ],
+  columns: {
+    ...SUB_WORKFLOW_IDS,
+    cores_allocated: z.int().min(1).max(1_000_000).describe('The cores that the worker reserves.'),
+    progress: JSON_OBJECT.nullable().describe('The newest progress that the worker reported.'),
+    progress_sequence: COUNT.describe('The number of the newest progress report; 0: none.'),
+    result: JSON_OBJECT.nullable().describe('The first result that the worker reported.'),
+    changed_index: CHANGED_INDEX,
+  },
   since: 2,
   indexes: { by_job: ['job_id', 'dc_id', 'workflow_id', 'worker_id'] },
   heavy: countedColumns('job_id', 'dc_id', 'workflow_id', 'worker_id', 'progress', 'result'),
@@ -163,7 +129,8 @@ export const SUB_WORKFLOWS: TableDefinition<SubWorkflowRow> = {
     workflow: workflowKey,
     unfinished: (row) => (row.result === null ? workflowKey(row) : undefined),
   },
-};
+});
+export type SubWorkflowRow = RowOf<typeof SUB_WORKFLOWS>;
 
 /** Returns the row of a job. Asserts that the job exists. */
 export function dcJobIn(tables: ReadonlyTables, place: DcJobKey): DcJobRow {

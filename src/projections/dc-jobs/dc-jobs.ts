@@ -11,10 +11,16 @@
 import { z } from 'zod';
 import { claimKey, JOB_CLAIMS } from '../jobs/claim-table.ts';
 import { claim, release } from '../jobs/claims.ts';
-import { ADDRESS, BOUNDED_JSON, isBounded } from '../jobs/job-command.ts';
-import { isForward, JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
+import {
+  BOUNDED_JSON,
+  HOLDER_ADDRESS,
+  isBounded,
+  SEEN_TOKEN,
+  SUBMISSION,
+} from '../jobs/job-command.ts';
+import { isForward, type JobStatus } from '../jobs/job-states.ts';
 import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
 import {
   type Decision,
   type FoldsOf,
@@ -22,48 +28,60 @@ import {
   type RuleContext,
   type WritableTables,
 } from '../state-machine/projection.ts';
-import { cleanupOldJobs, type DcJobForgotten, due } from './cleanup.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { CLEANUP_FACTS, cleanupOldJobs, due } from './cleanup.ts';
 import { checkConfirmed, meansRunning, UNCONFIRMED } from './confirmations.ts';
-import { DC_JOB, dcJobCommand, dcJobLeader, DC_JOB_KEY } from './dc-job-command.ts';
+import { DC_JOB, DC_JOB_KEY, dcJobCommand, dcJobLeader } from './dc-job-command.ts';
 import {
   changeDcJob,
+  DC_JOB_IDS,
   DC_JOBS,
   DC_JOBS_MAX,
   dcJobIn,
   dcJobKey,
   type DcJobKey,
   type DcJobRow,
-  subWorkflowKey,
   SUB_WORKFLOWS,
+  subWorkflowKey,
   workflowKey,
   WORKFLOWS,
 } from './dc-job-table.ts';
-import { type DcJobMoved, moveJob, startCancellation } from './job-moves.ts';
+import { MOVE_FACTS, moveJob, startCancellation } from './job-moves.ts';
 import { checkJobRuns, JOB_STOPPED } from './parts.ts';
-import { WORKFLOW_FOLDS, WORKFLOW_RULES, type WorkflowFacts } from './workflows.ts';
+import { WORKFLOW_FACTS, WORKFLOW_FOLDS, WORKFLOW_REFUSALS, WORKFLOW_RULES } from './workflows.ts';
 
-const CONFIRMATIONS_MAX = 64;
+const COLUMN = DC_JOBS.schema.shape;
+const CONFIRMING_NODE = IDENTIFIER.describe('The node that has free capacity for the job.');
 
 const NEW_JOB = DC_JOB_KEY.extend({
-  submission: BOUNDED_JSON.default({}),
-  callback_addr: ADDRESS,
-  confirmations: z
-    .int()
-    .min(0)
-    .max(CONFIRMATIONS_MAX)
-    .default(0)
-    .describe('The number of nodes that must confirm free capacity before the job is dispatched.'),
+  submission: SUBMISSION.default({}),
+  callback_addr: COLUMN.callback_addr.default(null),
+  confirmations: COLUMN.confirmations.default(0),
 });
 
-type Facts =
-  /** The fold reads the submission from the command. */
-  | ({ readonly type: 'dc_job_created' } & DcJobKey)
-  | ({ readonly type: 'dc_job_tracked' } & DcJobKey)
-  | DcJobMoved
-  | ({ readonly type: 'dc_job_confirmed'; readonly node_id: string } & DcJobKey)
-  | ({ readonly type: 'dc_job_context_updated'; readonly layer_version: number } & DcJobKey)
-  | DcJobForgotten
-  | WorkflowFacts;
+/** The folds read the submission and the updates of the context from the command. */
+const FACTS = {
+  ...WORKFLOW_FACTS,
+  ...MOVE_FACTS,
+  ...CLEANUP_FACTS,
+  dc_job_created: fact('A job was added to a datacenter.', DC_JOB_IDS),
+  dc_job_tracked: fact('A job that was submitted to another manager was added.', DC_JOB_IDS),
+  dc_job_confirmed: fact('A node confirmed free capacity for a job.', {
+    ...DC_JOB_IDS,
+    node_id: CONFIRMING_NODE,
+  }),
+  dc_job_context_updated: fact('The context that the workflows of a job share was updated.', {
+    ...DC_JOB_IDS,
+    layer_version: COLUMN.layer_version,
+  }),
+};
+type Facts = FactOf<typeof FACTS>;
+
+const LARGE_CONTEXT = {
+  code: 'conflict',
+  detail: 'the context of the job would be too large',
+  remedy: 'keep it within 65536 characters of JSON by sending smaller context_updates',
+} as const satisfies RefusalReason;
 
 function keyOf({ job_id, dc_id }: DcJobKey): DcJobKey {
   return { job_id, dc_id };
@@ -89,11 +107,11 @@ function makeRoom(ctx: RuleContext): Refusal | undefined {
   return undefined;
 }
 
-interface LeadershipRequest extends DcJobKey {
-  readonly leader_id: string;
-  readonly leader_addr: string | null;
-  readonly seen_token?: number | null;
-}
+const LEADER = DC_JOB_KEY.extend({
+  leader_id: IDENTIFIER.describe('The manager that is to lead the job.'),
+  leader_addr: HOLDER_ADDRESS,
+});
+type LeadershipRequest = z.output<typeof LEADER> & { readonly seen_token?: number | null };
 
 function lead(
   ctx: RuleContext,
@@ -113,7 +131,7 @@ function track(ctx: RuleContext, data: LeadershipRequest): Decision {
 /**
  * Excludes the cancellation statuses. Only the cancellation commands set those, because they also cancel the workflows.
  */
-const STATUS = z.enum(JOB_STATUSES).exclude(['cancelling', 'cancelled']);
+const STATUS = COLUMN.status.exclude(['cancelling', 'cancelled']).describe('The new status.');
 
 function advance(ctx: RuleContext, place: DcJobKey, status: JobStatus): Decision {
   const refusal = meansRunning(status) ? checkConfirmed(ctx, place) : undefined;
@@ -159,17 +177,11 @@ function updateContext(
   data: DcJobKey & { readonly context_updates: Json },
 ): Decision {
   const { context, layer_version: before } = dcJobIn(ctx.tables, data);
-  if (!isBounded(mergeContext(context, data.context_updates)))
-    return refuse('conflict', 'the context of the job would be too large');
+  if (!isBounded(mergeContext(context, data.context_updates))) return refuseFor(LARGE_CONTEXT);
   const layer_version = before + 1;
   ctx.emit<Facts>({ type: 'dc_job_context_updated', ...keyOf(data), layer_version });
   return { results: [{ layer_version }] };
 }
-
-const LEADER = DC_JOB_KEY.extend({
-  leader_id: IDENTIFIER.describe('The manager that is to lead the job.'),
-  leader_addr: ADDRESS,
-});
 
 const NEW = {
   status: 'queued',
@@ -268,7 +280,9 @@ export const dcJobs = projection<Facts>({
     update_context: dcJobCommand('update_context', {
       summary: 'Merge keys into the context that the workflows of a job share. Null removes a key.',
       traffic: 'data',
-      schema: DC_JOB.extend({ context_updates: BOUNDED_JSON }),
+      schema: DC_JOB.extend({
+        context_updates: BOUNDED_JSON.describe('The keys to change, with their values.'),
+      }),
       decide: updateContext,
     }),
     assume_job_leadership: dcJobCommand('assume_job_leadership', {
@@ -280,7 +294,7 @@ export const dcJobs = projection<Facts>({
     takeover_job_leadership: dcJobCommand('takeover_job_leadership', {
       summary: 'Make a manager the leader of a job instead of the current leader.',
       traffic: 'control',
-      schema: LEADER.extend({ seen_token: TOKEN }),
+      schema: LEADER.extend({ seen_token: SEEN_TOKEN }),
       decide: lead,
     }),
     release_job_leadership: dcJobCommand('release_job_leadership', {
@@ -310,11 +324,12 @@ export const dcJobs = projection<Facts>({
       summary:
         'Confirm that a node has free capacity for a job. The last required confirmation dispatches the job.',
       traffic: 'control',
-      schema: DC_JOB_KEY.extend({ confirming_node_id: IDENTIFIER }),
+      schema: DC_JOB_KEY.extend({ confirming_node_id: CONFIRMING_NODE }),
       decide: (ctx, data) => confirm(ctx, data, data.confirming_node_id),
     }),
   },
+  facts: FACTS,
   folds,
   due,
-  refusals: { UNCONFIRMED, JOB_STOPPED },
+  refusals: { ...WORKFLOW_REFUSALS, UNCONFIRMED, JOB_STOPPED, LARGE_CONTEXT },
 });

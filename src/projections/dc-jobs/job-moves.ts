@@ -1,14 +1,27 @@
 /** Changes the status of a job inside a datacenter, together with its workflows. */
 import { isEnd, type JobStatus } from '../jobs/job-states.ts';
 import type { ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import { isUnfinished } from './dc-job-states.ts';
-import { dcJobIn, type DcJobKey, type WorkflowRow, WORKFLOWS } from './dc-job-table.ts';
+import {
+  DC_JOB_IDS,
+  DC_JOBS,
+  dcJobIn,
+  type DcJobKey,
+  type WorkflowRow,
+  WORKFLOWS,
+} from './dc-job-table.ts';
 import { moveWorkflow } from './workflows.ts';
 
-export interface DcJobMoved extends DcJobKey {
-  readonly type: 'dc_job_moved';
-  readonly status: JobStatus;
-}
+const END_CANCELS_WORKFLOWS_SINCE = 3;
+
+export const MOVE_FACTS = {
+  dc_job_moved: fact('The status of a job inside a datacenter changed.', {
+    ...DC_JOB_IDS,
+    status: DC_JOBS.schema.shape.status,
+  }),
+};
+type DcJobMoved = FactOf<typeof MOVE_FACTS>;
 
 export function workflowsOf(
   tables: ReadonlyTables,
@@ -31,7 +44,7 @@ export function moveJob(
 
 /** Under rules version 2, only a cancellation reaches the workflows. */
 function cancelsWorkflows({ rules }: RuleContext, status: JobStatus): boolean {
-  return rules < 3 ? status === 'cancelled' : isEnd(status);
+  return rules < END_CANCELS_WORKFLOWS_SINCE ? status === 'cancelled' : isEnd(status);
 }
 
 function cancelUnfinished(ctx: RuleContext, place: DcJobKey): void {

@@ -9,7 +9,7 @@ import type {
   RuleContext,
 } from '../state-machine/projection.ts';
 import { checkConfirmed } from './confirmations.ts';
-import type { DcJobKey } from './dc-job-table.ts';
+import { type DcJobKey, PARTS_SINCE } from './dc-job-table.ts';
 import { isStopped, stopParts } from './parts.ts';
 
 /** Called after a command has added a job or changed its status. */
@@ -47,7 +47,8 @@ function watched(rule: CommandRule, onMoved: OnJobMoved): CommandRule {
   };
   return {
     ...rule,
-    decide: (ctx, data) => (ctx.rules < 3 ? rule.decide(ctx, data) : decide(ctx, data as Fields)),
+    decide: (ctx, data) =>
+      ctx.rules < PARTS_SINCE ? rule.decide(ctx, data) : decide(ctx, data as Fields),
   };
 }
 

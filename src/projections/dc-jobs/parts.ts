@@ -16,7 +16,7 @@ import { type Refusal, type RefusalReason, refuseFor } from '../state-machine/ou
 import type { ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
 import { lacksConfirmations } from './confirmations.ts';
 import { isUnfinished } from './dc-job-states.ts';
-import { DC_JOBS, type DcJobKey, type DcJobRow } from './dc-job-table.ts';
+import { DC_JOBS, type DcJobKey, type DcJobRow, PARTS_SINCE } from './dc-job-table.ts';
 import { moveJob, startCancellation, workflowsOf } from './job-moves.ts';
 
 export const JOB_STOPPED = {
@@ -36,7 +36,7 @@ export function checkJobRuns(
   { job_id }: DcJobKey,
 ): Refusal | undefined {
   const job = tables.of(JOBS).get(job_id);
-  if (rules < 3 || job === undefined || !isStopped(job.status)) return undefined;
+  if (rules < PARTS_SINCE || job === undefined || !isStopped(job.status)) return undefined;
   return refuseFor(JOB_STOPPED, { state: job.status });
 }
 

@@ -7,28 +7,30 @@
 import { z } from 'zod';
 import { BOUNDED_JSON } from '../jobs/job-command.ts';
 import { assert } from '../../base/assert.ts';
-import { IDENTIFIER } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
-import type { Decision, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import { type Refusal, type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
+import type {
+  Decision,
+  FoldsOf,
+  RuleContext,
+  WritableTables,
+} from '../state-machine/projection.ts';
 import { TEXT } from '../work-queue/items/work-item.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import { checkConfirmed } from './confirmations.ts';
 import { dcJobCommand, WORKFLOW, workflowCommand } from './dc-job-command.ts';
-import {
-  END_COUNTERS,
-  WORKFLOW_TRANSITIONS,
-  WORKFLOW_STATUSES,
-  type WorkflowStatus,
-} from './dc-job-states.ts';
+import { END_COUNTERS, WORKFLOW_TRANSITIONS, type WorkflowStatus } from './dc-job-states.ts';
 import {
   ALL_SUB_WORKFLOWS_MAX,
   ALL_WORKFLOWS_MAX,
   changeDcJob,
   dcJobIn,
+  SUB_WORKFLOW_IDS,
+  SUB_WORKFLOWS,
   subWorkflowKey,
   type SubWorkflowKey,
   type SubWorkflowRow,
-  SUB_WORKFLOWS,
   WORKERS_MAX,
+  WORKFLOW_IDS,
   workflowIn,
   workflowKey,
   type WorkflowKey,
@@ -37,28 +39,48 @@ import {
   WORKFLOWS_MAX,
 } from './dc-job-table.ts';
 
+const COLUMN = WORKFLOWS.schema.shape;
+const PART_COLUMN = SUB_WORKFLOWS.schema.shape;
+
 const REGISTRATION = WORKFLOW.extend({
-  name: TEXT.default('').describe('A readable name of the workflow.'),
-  workflow: BOUNDED_JSON.default({}),
+  name: COLUMN.name.default(''),
+  workflow: COLUMN.workflow.default({}),
 });
-const PART = WORKFLOW.extend({ worker_id: IDENTIFIER });
-const ALLOCATION = PART.extend({ cores_allocated: z.int().min(1).max(1_000_000).default(1) });
-const PROGRESS = PART.extend({ progress: BOUNDED_JSON, sequence: z.int().min(1) });
-const RESULT = PART.extend({ result: BOUNDED_JSON });
+const FAILURE = WORKFLOW.extend({ error: TEXT.describe('The reason for the failure.') });
+const PART = WORKFLOW.extend({ worker_id: PART_COLUMN.worker_id });
+const ALLOCATION = PART.extend({ cores_allocated: PART_COLUMN.cores_allocated.default(1) });
+const PROGRESS = PART.extend({
+  progress: BOUNDED_JSON.describe('The progress of the worker.'),
+  sequence: z.int().min(1).describe('The number of the report. Only a higher one replaces it.'),
+});
+const RESULT = PART.extend({ result: BOUNDED_JSON.describe('The result of the worker.') });
 
-/** Workflow facts. The folds read registrations, progress and results from the command. */
-export type WorkflowFacts =
-  | ({ readonly type: 'workflow_registered' } & WorkflowKey)
-  | WorkflowMoved
-  | ({ readonly type: 'sub_workflow_registered' } & SubWorkflowKey)
-  | ({ readonly type: 'workflow_progressed' } & SubWorkflowKey)
-  | ({ readonly type: 'sub_workflow_ended' } & SubWorkflowKey);
+/** The folds read registrations, progress and results from the command. */
+export const WORKFLOW_FACTS = {
+  workflow_registered: fact('A workflow was added to a job inside a datacenter.', WORKFLOW_IDS),
+  workflow_moved: fact('The status of a workflow changed.', {
+    ...WORKFLOW_IDS,
+    status: COLUMN.status,
+    error: COLUMN.error,
+  }),
+  sub_workflow_registered: fact('A part of a workflow was assigned to a worker.', SUB_WORKFLOW_IDS),
+  workflow_progressed: fact('A worker reported the progress of its part.', SUB_WORKFLOW_IDS),
+  sub_workflow_ended: fact('A worker reported the result of its part.', SUB_WORKFLOW_IDS),
+};
+type WorkflowFacts = FactOf<typeof WORKFLOW_FACTS>;
 
-interface WorkflowMoved extends WorkflowKey {
-  readonly type: 'workflow_moved';
-  readonly status: WorkflowStatus;
-  readonly error: string | null;
-}
+export const WORKFLOW_REFUSALS = {
+  tooMany: {
+    code: 'backpressure',
+    detail: 'there are too many workflows',
+    remedy: 'split the job, or delete jobs that are over',
+  },
+  noPart: {
+    code: 'not-found',
+    detail: '%s has no part of workflow %s',
+    remedy: 'register the worker with register_sub_workflow first',
+  },
+} as const satisfies Record<string, RefusalReason>;
 
 function keyOf({ job_id, dc_id, workflow_id }: WorkflowKey): WorkflowKey {
   return { job_id, dc_id, workflow_id };
@@ -72,31 +94,34 @@ function partOf({ worker_id, ...workflow }: SubWorkflowKey): SubWorkflowKey {
 function register(ctx: RuleContext, data: WorkflowKey): Decision {
   const workflows = ctx.tables.of(WORKFLOWS);
   if (workflows.has(workflowKey(data))) return undefined;
-  const refusal = checkLimits('workflows', [
+  const reached = findReachedLimit([
     [dcJobIn(ctx.tables, data).workflows_total, WORKFLOWS_MAX],
     [workflows.size, ALL_WORKFLOWS_MAX],
   ]);
-  if (refusal !== undefined) return refusal;
+  if (reached !== undefined) return refuseFor(WORKFLOW_REFUSALS.tooMany, reached);
   ctx.emit<WorkflowFacts>({ type: 'workflow_registered', ...keyOf(data) });
   return undefined;
 }
 
 type Bound = readonly [count: number, limit: number];
 
-function checkLimits(what: string, bounds: readonly Bound[]): Refusal | undefined {
+function findReachedLimit(bounds: readonly Bound[]): { readonly limit: number } | undefined {
   const reached = bounds.find(([count, limit]) => count >= limit);
-  return reached && refuse('backpressure', `there are too many ${what}`, { limit: reached[1] });
+  return reached && { limit: reached[1] };
+}
+
+function checkWorkerLimits({ tables }: RuleContext, data: WorkflowKey): Refusal | undefined {
+  const parts = tables.of(SUB_WORKFLOWS);
+  const reached = findReachedLimit([
+    [parts.count('workflow', workflowKey(data)), WORKERS_MAX],
+    [parts.size, ALL_SUB_WORKFLOWS_MAX],
+  ]);
+  return reached && refuse('backpressure', 'there are too many workers', reached);
 }
 
 function allocate(ctx: RuleContext, data: SubWorkflowKey): Decision {
-  const parts = ctx.tables.of(SUB_WORKFLOWS);
-  if (parts.has(subWorkflowKey(data))) return undefined;
-  const refusal =
-    checkConfirmed(ctx, data) ??
-    checkLimits('workers', [
-      [parts.count('workflow', workflowKey(data)), WORKERS_MAX],
-      [parts.size, ALL_SUB_WORKFLOWS_MAX],
-    ]);
+  if (ctx.tables.of(SUB_WORKFLOWS).has(subWorkflowKey(data))) return undefined;
+  const refusal = checkConfirmed(ctx, data) ?? checkWorkerLimits(ctx, data);
   if (refusal !== undefined) return refusal;
   ctx.emit<WorkflowFacts>({ type: 'sub_workflow_registered', ...partOf(data) });
   advance(ctx, data, { from: 'pending', to: 'assigned' });
@@ -126,7 +151,7 @@ export function moveWorkflow(
 function partIn({ tables }: RuleContext, data: SubWorkflowKey): SubWorkflowRow | Refusal {
   const row = tables.of(SUB_WORKFLOWS).get(subWorkflowKey(data));
   const { worker_id, workflow_id } = data;
-  return row ?? refuse('not-found', `${worker_id} has no part of workflow ${workflow_id}`);
+  return row ?? refuseFor(WORKFLOW_REFUSALS.noPart, undefined, worker_id, workflow_id);
 }
 
 function progress(ctx: RuleContext, data: z.output<typeof PROGRESS>): Decision {
@@ -151,10 +176,7 @@ function record(ctx: RuleContext, data: z.output<typeof RESULT>): Decision {
   return { results: [{ recorded, parent_complete: unfinished === 0 }] };
 }
 
-const UPDATE = WORKFLOW.extend({
-  status: z.enum(WORKFLOW_STATUSES),
-  error: TEXT.nullable().default(null),
-});
+const UPDATE = WORKFLOW.extend({ status: COLUMN.status, error: COLUMN.error.default(null) });
 
 function update(ctx: RuleContext, data: z.output<typeof UPDATE>): Decision {
   const { status: from } = workflowIn(ctx.tables, data);
@@ -225,13 +247,13 @@ export const WORKFLOW_RULES = {
     summary: 'Mark a workflow as failed.',
     traffic: 'control',
     fenced: true,
-    schema: WORKFLOW.extend({ error: TEXT }),
+    schema: FAILURE,
     decide: (ctx, data) => moveWorkflow(ctx, data, 'failed', data.error),
   }),
   mark_aggregation_failed: workflowCommand('mark_aggregation_failed', {
     summary: 'Mark a completed workflow whose results could not be aggregated.',
     traffic: 'control',
-    schema: WORKFLOW.extend({ error: TEXT }),
+    schema: FAILURE,
     decide: (ctx, data) => moveWorkflow(ctx, data, 'aggregation_failed', data.error),
   }),
   update_workflow_status: workflowCommand('update_workflow_status', {
@@ -259,8 +281,8 @@ function counterOf({ is_counted }: WorkflowRow, to: WorkflowStatus) {
     : END_COUNTERS[to as keyof typeof END_COUNTERS];
 }
 
-export const WORKFLOW_FOLDS = {
-  workflow_registered: (tables: WritableTables, place: WorkflowKey, moment: Moment): void => {
+export const WORKFLOW_FOLDS: FoldsOf<WorkflowFacts> = {
+  workflow_registered: (tables, place, moment) => {
     const { name, workflow } = moment.data as z.output<typeof REGISTRATION>;
     const added = { status: 'pending', is_counted: false, error: null } as const;
     const changed_index = moment.token;
@@ -268,11 +290,7 @@ export const WORKFLOW_FOLDS = {
     const total = dcJobIn(tables, place).workflows_total;
     changeDcJob(tables, place, { columns: { workflows_total: total + 1 }, moment });
   },
-  workflow_moved: (
-    tables: WritableTables,
-    { status, error, ...place }: WorkflowMoved,
-    moment: Moment,
-  ): void => {
+  workflow_moved: (tables, { status, error, ...place }, moment) => {
     const row = workflowIn(tables, place);
     const job = dcJobIn(tables, place);
     const counter = counterOf(row, status);
@@ -281,22 +299,18 @@ export const WORKFLOW_FOLDS = {
     const columns = counter === undefined ? {} : { [counter]: job[counter] + 1 };
     changeDcJob(tables, place, { columns, moment });
   },
-  sub_workflow_registered: (
-    tables: WritableTables,
-    place: SubWorkflowKey,
-    moment: Moment,
-  ): void => {
+  sub_workflow_registered: (tables, place, moment) => {
     const { cores_allocated } = moment.data as z.output<typeof ALLOCATION>;
     const added = { progress: null, progress_sequence: 0, result: null } as const;
     const changed_index = moment.token;
     tables.of(SUB_WORKFLOWS).put({ ...partOf(place), cores_allocated, ...added, changed_index });
   },
-  workflow_progressed: (tables: WritableTables, place: SubWorkflowKey, moment: Moment): void => {
+  workflow_progressed: (tables, place, moment) => {
     const { progress: said, sequence } = moment.data as z.output<typeof PROGRESS>;
     const changed_index = moment.token;
     changePart(tables, place, { progress: said, progress_sequence: sequence, changed_index });
   },
-  sub_workflow_ended: (tables: WritableTables, place: SubWorkflowKey, moment: Moment): void => {
+  sub_workflow_ended: (tables, place, moment) => {
     const { result } = moment.data as z.output<typeof RESULT>;
     changePart(tables, place, { result, changed_index: moment.token });
   },

@@ -6,8 +6,8 @@ import { z } from 'zod';
 import { DC_JOBS } from '../dc-jobs/dc-job-table.ts';
 import { stopParts } from '../dc-jobs/parts.ts';
 import { JOB_STATUSES } from '../jobs/job-states.ts';
-import { JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
+import { JOB_ID, JOBS } from '../jobs/job-table.ts';
+import { TOKEN } from '../state-machine/fields.ts';
 import {
   command,
   projection,
@@ -16,13 +16,14 @@ import {
 } from '../state-machine/projection.ts';
 import { FLEET_CHANGES, type FleetChange } from '../nodes/fleet-changes.ts';
 import { defineTable } from '../tables/define-table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import type { LogSealed } from './seal.ts';
 
 const FLEET_CURSOR = defineTable({
   name: 'fleet_cursor',
   key: (row) => row.name,
   columns: {
-    name: z.literal('fleet'),
+    name: z.literal('fleet').describe('The key of the only row.'),
     token: TOKEN.describe(
       'The entry of `main` up to which this group has the changes of the fleet.',
     ),
@@ -30,9 +31,13 @@ const FLEET_CURSOR = defineTable({
   since: 3,
 });
 
-interface FleetChangeRecorded extends Omit<FleetChange, 'at'> {
-  readonly type: 'fleet_change_recorded';
-}
+const FACTS = {
+  fleet_change_recorded: fact(
+    'The group copied from `main` that a node joined, died or left.',
+    FLEET_CHANGES.schema.omit({ at: true }).shape,
+  ),
+};
+type FleetChangeRecorded = FactOf<typeof FACTS>;
 
 /** Returns the token of the last entry of `main` whose changes of the fleet this group has, or 0. */
 export function fleetCursorOf(tables: ReadonlyTables): number {
@@ -87,7 +92,7 @@ export const following = projection<FleetChangeRecorded>({
       summary:
         'In the group of a job: cancel or end its parts, because the job was cancelled or has ended.',
       schema: z.object({
-        job_id: IDENTIFIER,
+        job_id: JOB_ID,
         status: z
           .enum(JOB_STATUSES)
           .extract(['cancelling', 'completed', 'failed', 'timeout', 'cancelled'])
@@ -106,6 +111,7 @@ export const following = projection<FleetChangeRecorded>({
       },
     }),
   },
+  facts: FACTS,
   folds: {
     fleet_change_recorded: (tables, { token }) =>
       tables.of(FLEET_CURSOR).put({ name: 'fleet', token }),

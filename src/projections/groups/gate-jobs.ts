@@ -10,33 +10,27 @@
  */
 import { z } from 'zod';
 import { isStopped } from '../dc-jobs/parts.ts';
-import { JOB_STATUSES, type JobStatus } from '../jobs/job-states.ts';
+import type { JobStatus } from '../jobs/job-states.ts';
 import { type JobRow, JOBS } from '../jobs/job-table.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import {
   command,
   type FoldsOf,
   type ReadonlyTables,
   type RuleContext,
 } from '../state-machine/projection.ts';
-import { GROUP_ID, type GroupRow, jobGroup, liveGroup, updateGroup } from './group-table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { GATE_JOB, type GroupRow, jobGroup, liveGroup, updateGroup } from './group-table.ts';
 
 /** Maximum number of jobs in one entry. */
 export const GATE_JOBS_MAX = 1000;
+export const GATE_JOBS_SINCE = 3;
 
-const GATE_JOB = z.object({
-  group: GROUP_ID.describe('The group of the gate that has the job.'),
-  job_id: IDENTIFIER,
-  status: z.enum(JOB_STATUSES),
-  created_at: z.int().min(0).describe('When the job was added, in milliseconds since 1970.'),
-  ended_at: z.int().min(0).nullable().describe('When the job ended, or null if it is not over.'),
-  changed_index: TOKEN.describe('The entry of that group which last changed the job.'),
-});
 export type GateJob = Readonly<z.output<typeof GATE_JOB>>;
 
-export interface GateJobNoted extends GateJob {
-  readonly type: 'gate_job_noted';
-}
+export const GATE_JOB_FACTS = {
+  gate_job_noted: fact('The group of a gate reported the status of a job.', GATE_JOB.shape),
+};
+type GateJobNoted = FactOf<typeof GATE_JOB_FACTS>;
 
 /** Returns the jobs of a gate's group that `main` must note for their parts. */
 export function unnotedJobs(main: ReadonlyTables, group: string, gate: ReadonlyTables): GateJob[] {
@@ -86,7 +80,7 @@ export const noteGateJobs = command({
   origin: 'engine',
   role: 'admin',
   traffic: 'control',
-  since: 3,
+  since: GATE_JOBS_SINCE,
   schema: z.object({
     jobs: z
       .array(GATE_JOB)

@@ -6,10 +6,18 @@
  */
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
-import type { JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER } from '../state-machine/fields.ts';
+import {
+  CHANGED_INDEX,
+  COUNT,
+  IDENTIFIER,
+  INDEX,
+  TIME,
+  timeWhen,
+  TOKEN,
+} from '../state-machine/fields.ts';
 import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { JOB_COLUMN, JOB_ID } from '../jobs/job-table.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 
 /** Maximum number of live groups. Creating another group is refused with `group-limit`. */
 export const MAX_GROUPS = 10_000;
@@ -23,8 +31,16 @@ const TRIM_MAX = 8;
 export const GROUP_KINDS = ['job', 'gate'] as const;
 export type GroupKind = (typeof GROUP_KINDS)[number];
 
-export const GROUP_ID = z.string().regex(/^(job|gate)\/[A-Za-z0-9._:-]{1,128}$/);
-export const INCARNATION = z.int().min(1);
+export const GROUP_ID = z
+  .string()
+  .regex(/^(job|gate)\/[A-Za-z0-9._:-]{1,128}$/)
+  .describe('The name of the group, such as `job/42`.');
+/** The incarnation is part of the group's storage keys and messages, which isolates groups that share a name. */
+export const INCARNATION = z
+  .int()
+  .min(1)
+  .describe('The token of the entry that created the group, as in `<id>@<incarnation>`.');
+export const GROUP_REF = { id: GROUP_ID, incarnation: INCARNATION };
 
 /** Splits a name such as `job/7@41` into the id `job/7` and the incarnation 41. The incarnation is optional. */
 export function parseGroupName(name: string): {
@@ -46,67 +62,52 @@ export function jobOfGroup({ id, kind }: GroupRow): string | undefined {
 
 /** A group member as plain data, in the same shape that the log and the protocols use. */
 export const MEMBER = z.object({
-  id: IDENTIFIER,
-  store: z.string().max(64),
-  addresses: z.array(z.string().max(255)).max(16),
+  id: IDENTIFIER.describe('The id of the node.'),
+  store: z.string().max(64).describe('The id of its data directory.'),
+  addresses: z
+    .array(z.string().max(255))
+    .max(16)
+    .describe('The addresses of the node, best first.'),
 });
 export type GroupMember = z.output<typeof MEMBER>;
 
-export interface GroupRow {
-  /** For example `job/42`. */
-  readonly id: string;
-  /**
-   * Token of the entry that created the group. It is part of the group's storage keys and messages, which isolates
-   * groups that share a name.
-   */
-  readonly incarnation: number;
-  readonly kind: GroupKind;
-  /** Node ids of the voters. If the creator named no voters, the list is empty until the group is founded. */
-  readonly voters: readonly string[];
-  /** The voters with their store ids, as recorded by the leader of `main`. Empty until the group is founded. */
-  readonly members: readonly GroupMember[];
-  readonly state: 'created' | 'founded' | 'sealed' | 'destroyed';
-  readonly created_at: number;
-  readonly sealed_index: number | null;
-  /** Digest of all outcomes up to the seal. */
-  readonly sealed_root: string | null;
-  readonly ended_at: number | null;
-  readonly changed_index: number;
-  /** The time from the end of the group's last job to its seal, or null if only an operator seals the group. */
-  readonly seal_after_seconds: number | null;
-  /**
-   * For `job/<id>`: the status of the job `<id>` in `main` or in the group of a gate, once it was cancelled or ended
-   * during the life of this group. Null otherwise.
-   */
-  readonly job_status: JobStatus | null;
-  /** For `job/<id>`: the job `<id>` as the group of a gate last reported it (`gate-jobs.ts`), or null. */
-  readonly gate_job: {
-    readonly group: string;
-    readonly created_at: number;
-    readonly ended_at: number | null;
-    readonly changed_index: number;
-  } | null;
-}
+/** A job as the group of a gate reports it (`gate-jobs.ts`). */
+export const GATE_JOB = z.object({
+  group: GROUP_ID.describe('The group of the gate that has the job.'),
+  job_id: JOB_ID,
+  status: JOB_COLUMN.status,
+  created_at: z.int().min(0).describe('When the job was added, in milliseconds since 1970.'),
+  ended_at: z.int().min(0).nullable().describe('When the job ended, or null if it is not over.'),
+  changed_index: TOKEN.describe('The entry of that group which last changed the job.'),
+});
 
-export const GROUPS: TableDefinition<GroupRow> = {
+export const GROUPS = defineTable({
   name: 'groups',
   key: (row) => row.id,
-  columns: [
-    'id',
-    'incarnation',
-    'kind',
-    'voters',
-    'members',
-    'state',
-    'created_at',
-    'sealed_index',
-    'sealed_root',
-    'ended_at',
-    'changed_index',
-    'seal_after_seconds',
-    'job_status',
-    'gate_job',
-  ],
+  columns: {
+    ...GROUP_REF,
+    kind: z.enum(GROUP_KINDS).describe('Whether the group belongs to a job or to a gate.'),
+    // If the creator named no voters, the list is empty until the group is founded.
+    voters: z.array(IDENTIFIER).describe('The nodes that vote; empty: those of `main`.').readonly(),
+    members: z.array(MEMBER).describe('The voters with which the group was founded.').readonly(),
+    state: z.enum(['created', 'founded', 'sealed', 'destroyed']).describe('The lifecycle state.'),
+    created_at: timeWhen('the group was created'),
+    sealed_index: INDEX.nullable().describe('The entry that sealed its log, if any.'),
+    sealed_root: z.string().nullable().describe('The digest of all outcomes up to the seal.'),
+    ended_at: TIME.nullable().describe('When the group ended, in milliseconds since 1970.'),
+    changed_index: CHANGED_INDEX,
+    seal_after_seconds: COUNT.nullable().describe(
+      'The time from the end of its last job to its seal; null: only an operator seals it.',
+    ),
+    job_status: JOB_COLUMN.status
+      .nullable()
+      .describe(
+        'For `job/<id>`: the status of the job `<id>` in `main` or in the group of a gate, if it was cancelled or ended during the life of this group.',
+      ),
+    gate_job: GATE_JOB.omit({ job_id: true, status: true })
+      .nullable()
+      .describe('For `job/<id>`: the job `<id>` as the group of a gate last reported it.'),
+  },
   later: {
     seal_after_seconds: { since: 3, before: null },
     job_status: { since: 3, before: null },
@@ -118,7 +119,8 @@ export const GROUPS: TableDefinition<GroupRow> = {
     by_end: (row) => (row.ended_at === null ? [] : [[row.ended_at]]),
   },
   counters: { state: (row) => row.state },
-};
+});
+export type GroupRow = RowOf<typeof GROUPS>;
 
 export function hasGroupEnded({ ended_at }: GroupRow): boolean {
   return ended_at !== null;

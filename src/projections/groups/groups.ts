@@ -19,8 +19,7 @@ import { z } from 'zod';
 import { isStopped } from '../dc-jobs/parts.ts';
 import { NEEDS_VERSION_3 } from '../jobs/job-command.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
-import { IDENTIFIER } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, refuse } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -28,13 +27,12 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from '../state-machine/projection.ts';
-import { GATE_JOB_FOLDS, type GateJobNoted, noteGateJobs } from './gate-jobs.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { JOB_ID } from '../jobs/job-table.ts';
+import { GATE_JOB_FACTS, GATE_JOB_FOLDS, noteGateJobs } from './gate-jobs.ts';
 import {
-  updateGroup,
   GROUP_ID,
-  GROUP_KINDS,
-  type GroupKind,
-  type GroupMember,
+  GROUP_REF,
   type GroupRow,
   GROUPS,
   INCARNATION,
@@ -42,23 +40,20 @@ import {
   liveCount,
   liveGroup,
   MAX_GROUPS,
-  MEMBER,
   trimGroups,
+  updateGroup,
 } from './group-table.ts';
 import {
   deleteSealedLog,
   expiredLogs,
   keepLog,
+  NO_SEALED_LOG,
+  SEALED_LOG_FACTS,
   SEALED_LOG_FOLDS,
   SEALED_LOGS,
-  type SealedLogFacts,
+  SEALED_LOGS_SINCE,
 } from './sealed-logs.ts';
-import {
-  GROUP_SUMMARIES,
-  type GroupSummarized,
-  summarizeGroups,
-  SUMMARY_FOLDS,
-} from './summaries.ts';
+import { GROUP_SUMMARIES, summarizeGroups, SUMMARY_FACTS, SUMMARY_FOLDS } from './summaries.ts';
 
 /** A group may have as many voters as `main`. */
 const VOTERS_MAX = 11;
@@ -67,42 +62,37 @@ const VOTERS_MAX_BEFORE_3 = 7;
 const RETRY_SECONDS = 10;
 /** Ended jobs are deleted after a day, and the seal must come before that. */
 const SEAL_AFTER_SECONDS_MAX = 12 * 60 * 60;
+const SEAL_AFTER_SINCE = 3;
 
-interface GroupRef {
-  readonly id: string;
-  readonly incarnation: number;
-}
+const COLUMN = GROUPS.schema.shape;
+const SEAL_COLUMN = SEALED_LOGS.schema.shape;
 
-type Facts =
-  | SealedLogFacts
-  | GroupSummarized
-  | GateJobNoted
-  | ({
-      readonly type: 'group_created';
-      readonly kind: GroupKind;
-      readonly voters: readonly string[];
-      readonly seal_after_seconds?: number;
-    } & GroupRef)
-  | {
-      readonly type: 'group_job_moved';
-      readonly id: string;
-      readonly job_id: string;
-      readonly status: JobStatus | null;
-    }
-  | ({ readonly type: 'group_founded'; readonly members: readonly GroupMember[] } & GroupRef)
-  | ({
-      readonly type: 'group_sealed';
-      readonly sealed_index: number;
-      readonly sealed_root: string;
-    } & GroupRef)
-  | ({ readonly type: 'group_destroyed' } & GroupRef);
+const FACTS = {
+  ...SEALED_LOG_FACTS,
+  ...SUMMARY_FACTS,
+  ...GATE_JOB_FACTS,
+  group_created: fact('A group was created.', {
+    ...GROUP_REF,
+    kind: COLUMN.kind,
+    voters: COLUMN.voters,
+    seal_after_seconds: COLUMN.seal_after_seconds.exactOptional(),
+  }),
+  group_job_moved: fact('The job of a group was cancelled, ended or added again in `main`.', {
+    id: GROUP_ID,
+    job_id: JOB_ID,
+    status: COLUMN.job_status,
+  }),
+  group_founded: fact('A group got its first members.', { ...GROUP_REF, members: COLUMN.members }),
+  group_sealed: fact('A group ended because its log was sealed.', {
+    ...GROUP_REF,
+    sealed_index: SEAL_COLUMN.sealed_index,
+    sealed_root: SEAL_COLUMN.sealed_root,
+  }),
+  group_destroyed: fact('A group was destroyed with its log.', GROUP_REF),
+};
+type Facts = FactOf<typeof FACTS>;
 
-interface GroupSpec {
-  readonly id: string;
-  readonly kind: GroupKind;
-  readonly voters: readonly string[];
-  readonly seal_after_seconds?: number | undefined;
-}
+type GroupSpec = z.output<ReturnType<typeof groupSchema>>;
 
 function create(ctx: RuleContext, { id, kind, voters, seal_after_seconds }: GroupSpec): Decision {
   const obstacle = checkCreatable(id, ctx.tables);
@@ -115,7 +105,8 @@ function create(ctx: RuleContext, { id, kind, voters, seal_after_seconds }: Grou
     incarnation,
     kind,
     voters: [...new Set(voters)].sort(),
-    ...(ctx.rules >= 3 && seal_after_seconds !== undefined && { seal_after_seconds }),
+    ...(ctx.rules >= SEAL_AFTER_SINCE &&
+      seal_after_seconds !== undefined && { seal_after_seconds }),
   });
   return { results: [{ group: id, incarnation }] };
 }
@@ -145,7 +136,7 @@ function noSuchGroup(id: string): Refusal {
 /** Returns the group if its incarnation matches. Commands from an engine may arrive late or twice. */
 function findIncarnation(
   { tables }: RuleContext,
-  { id, incarnation }: GroupRef,
+  { id, incarnation }: Pick<GroupRow, 'id' | 'incarnation'>,
 ): GroupRow | undefined {
   const row = tables.of(GROUPS).get(id);
   return row?.incarnation === incarnation ? row : undefined;
@@ -154,7 +145,7 @@ function findIncarnation(
 const FOUND = z.object({
   group: GROUP_ID,
   incarnation: INCARNATION,
-  members: z.array(MEMBER).min(1).max(VOTERS_MAX),
+  members: COLUMN.members.unwrap().min(1).max(VOTERS_MAX),
 });
 
 /** Records the founding members of a group. Only the first such command takes effect. */
@@ -172,11 +163,11 @@ function foundGroup(
 const SEALED = z.object({
   group: GROUP_ID,
   incarnation: INCARNATION,
-  index: z.int().min(1),
-  root: z.string().regex(/^[0-9a-f]{64}$/),
+  index: SEAL_COLUMN.sealed_index,
+  root: SEAL_COLUMN.sealed_root,
   kept: z
     .object({
-      term: z.int().min(1).describe('The term of the entry that sealed the log.'),
+      term: SEAL_COLUMN.sealed_term,
       retention_ms: z.int().min(0).describe('How long the log is kept.'),
     })
     .optional()
@@ -198,7 +189,7 @@ function retainSealedLog(
   ctx: RuleContext,
   { group: id, incarnation, index, root, kept }: z.output<typeof SEALED>,
 ): void {
-  if (ctx.rules < 2 || kept === undefined) return;
+  if (ctx.rules < SEALED_LOGS_SINCE || kept === undefined) return;
   const seal = {
     sealed_index: index,
     sealed_term: kept.term,
@@ -236,12 +227,12 @@ const SEAL_AFTER = z
     'Seal the group this many seconds after its jobs have ended; by default, only `seal` does. Needs rules version 3.',
   );
 
-function groupSchema(votersMax: number, seal_after_seconds: z.ZodType<number | undefined>) {
+function groupSchema(votersMax: number, seal_after_seconds: z.ZodOptional<z.ZodType<number>>) {
   return z
     .object({
-      id: GROUP_ID.describe('The name of the group, such as `job/42`.'),
-      kind: z.enum(GROUP_KINDS),
-      voters: z.array(IDENTIFIER).max(votersMax).default([]),
+      id: GROUP_ID,
+      kind: COLUMN.kind,
+      voters: COLUMN.voters.unwrap().max(votersMax).default([]),
       seal_after_seconds,
     })
     .refine(({ id, kind }) => id.startsWith(`${kind}/`), {
@@ -262,6 +253,7 @@ export const groups = projection<Facts>({
   summary: 'The groups besides `main`, with their members and their ends.',
   tables: [GROUPS, SEALED_LOGS, GROUP_SUMMARIES],
   due: expiredLogs,
+  refusals: { NO_SEALED_LOG },
   commands: {
     create_group: command({
       ...OPERATORS,
@@ -284,9 +276,9 @@ export const groups = projection<Facts>({
       ...OPERATORS,
       whenFull: 'refuse',
       summary: 'Create the group `job/<job_id>`, under the name that the source system uses.',
-      schema: z.object({ job_id: IDENTIFIER, seal_after_seconds: SEAL_AFTER }),
+      schema: z.object({ job_id: JOB_ID, seal_after_seconds: SEAL_AFTER }),
       former: [
-        { until: 3, schema: z.object({ job_id: IDENTIFIER, seal_after_seconds: NEEDS_VERSION_3 }) },
+        { until: 3, schema: z.object({ job_id: JOB_ID, seal_after_seconds: NEEDS_VERSION_3 }) },
       ],
       changed: jobChanged,
       decide: (ctx, { job_id, ...rest }) =>
@@ -296,7 +288,7 @@ export const groups = projection<Facts>({
       ...OPERATORS,
       whenFull: 'accept',
       summary: 'Destroy the group `job/<job_id>`, under the name that the source system uses.',
-      schema: z.object({ job_id: IDENTIFIER }),
+      schema: z.object({ job_id: JOB_ID }),
       changed: jobChanged,
       decide: (ctx, { job_id }) => destroy(ctx, jobGroup(job_id)),
     }),
@@ -307,7 +299,9 @@ export const groups = projection<Facts>({
       former: [
         {
           until: 3,
-          schema: FOUND.extend({ members: z.array(MEMBER).min(1).max(VOTERS_MAX_BEFORE_3) }),
+          schema: FOUND.extend({
+            members: COLUMN.members.unwrap().min(1).max(VOTERS_MAX_BEFORE_3),
+          }),
         },
       ],
       decide: foundGroup,
@@ -322,6 +316,7 @@ export const groups = projection<Facts>({
     summarize_groups: summarizeGroups,
     note_gate_jobs: noteGateJobs,
   },
+  facts: FACTS,
   folds: {
     ...SEALED_LOG_FOLDS,
     ...SUMMARY_FOLDS,

@@ -56,7 +56,7 @@ export const releaseNodeClaims = command({
   traffic: 'control',
   since: 2,
   schema: z.object({
-    node_id: IDENTIFIER,
+    node_id: IDENTIFIER.describe('The node that died or left.'),
     gone_at: z.int().min(0).describe('When `main` recorded it, in milliseconds since 1970.'),
   }),
   decide: (ctx, { node_id, gone_at }) => releaseJobClaimsOf(ctx, node_id, gone_at),

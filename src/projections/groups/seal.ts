@@ -7,28 +7,28 @@
  * ```
  */
 import { z } from 'zod';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, refuse } from '../state-machine/outcome.ts';
 import { command, projection, type ReadonlyTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { INDEX, timeWhen } from '../state-machine/fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 
-export interface SealRow {
-  readonly name: 'seal';
-  /** Index of the entry that sealed the log. */
-  readonly sealed_index: number;
-  readonly sealed_at: number;
-  readonly actor: string;
-}
-
-export const SEAL: TableDefinition<SealRow> = {
+export const SEAL = defineTable({
   name: 'seal',
   key: (row) => row.name,
-  columns: ['name', 'sealed_index', 'sealed_at', 'actor'],
-};
+  columns: {
+    name: z.literal('seal').describe('The key of the only row.'),
+    sealed_index: INDEX.describe('The entry that sealed the log.'),
+    sealed_at: timeWhen('the log was sealed'),
+    actor: z.string().describe('Who sealed the log.'),
+  },
+});
+export type SealRow = RowOf<typeof SEAL>;
 
-export interface LogSealed {
-  readonly type: 'log_sealed';
-  readonly actor: string;
-}
+const FACTS = {
+  log_sealed: fact('The log of this group was sealed.', { actor: SEAL.schema.shape.actor }),
+};
+export type LogSealed = FactOf<typeof FACTS>;
 
 /** Returns the seal of the log, or undefined if the log is open. */
 export function sealOf(tables: ReadonlyTables): SealRow | undefined {
@@ -62,6 +62,7 @@ export const seal = projection<LogSealed>({
       },
     }),
   },
+  facts: FACTS,
   folds: {
     log_sealed: (tables, { actor }, { index, at }) =>
       tables.of(SEAL).put({ name: 'seal', sealed_index: index, sealed_at: at, actor }),

@@ -9,53 +9,48 @@
  */
 import { z } from 'zod';
 import type { GroupId } from '../../log/format/group.ts';
-import { refuse } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
   type Due,
-  type Duty,
   DUTIES_MAX,
+  type Duty,
   type FoldsOf,
   type Moment,
   type ReadonlyTables,
   type RuleContext,
 } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import { GROUP_ID, INCARNATION, parseGroupName } from './group-table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { timeWhen } from '../state-machine/fields.ts';
+import { GROUP_REF, parseGroupName } from './group-table.ts';
 import { GROUP_SUMMARIES } from './summaries.ts';
 
 /** Maximum number of sealed logs. At the limit, the log whose retention ends first is deleted. */
 export const SEALED_LOGS_MAX = 10_000;
+/** The rules version since which a sealed log is retained. */
+export const SEALED_LOGS_SINCE = 2;
 
-export interface SealedLogRow extends GroupId {
-  readonly sealed_index: number;
-  /**
-   * Term of the sealing entry. By Raft's log matching property, a log with this term at `sealed_index` equals the
-   * committed log up to that index.
-   */
-  readonly sealed_term: number;
-  /** Digest of all outcomes up to the seal. */
-  readonly sealed_root: string;
-  readonly sealed_at: number;
-  readonly kept_until: number;
-}
-
-export const SEALED_LOGS: TableDefinition<SealedLogRow> = {
+export const SEALED_LOGS = defineTable({
   name: 'sealed_logs',
   key: (row) => String(row.incarnation),
-  columns: [
-    'id',
-    'incarnation',
-    'sealed_index',
-    'sealed_term',
-    'sealed_root',
-    'sealed_at',
-    'kept_until',
-  ],
-  since: 2,
+  columns: {
+    ...GROUP_REF,
+    sealed_index: z.int().min(1).describe('The entry that sealed the log.'),
+    // By Raft's log matching property, a log with this term at `sealed_index` equals the committed log up to there.
+    sealed_term: z.int().min(1).describe('The term of the entry that sealed the log.'),
+    sealed_root: z
+      .string()
+      .regex(/^[0-9a-f]{64}$/)
+      .describe('The digest of all outcomes up to the seal.'),
+    sealed_at: timeWhen('`main` recorded the seal'),
+    kept_until: timeWhen('the log is deleted'),
+  },
+  since: SEALED_LOGS_SINCE,
   indexes: { by_name: ['id', 'incarnation'], by_end: ['kept_until'] },
-};
+});
+export type SealedLogRow = RowOf<typeof SEALED_LOGS>;
 
 export function sealedLog(
   main: ReadonlyTables,
@@ -75,9 +70,17 @@ export function sealedLogByName(main: ReadonlyTables, name: string): SealedLogRo
   return [...main.of(SEALED_LOGS).select('by_name', [id])].at(-1);
 }
 
-export type SealedLogFacts =
-  | ({ readonly type: 'sealed_log_kept' } & SealedLogRow)
-  | ({ readonly type: 'sealed_log_deleted' } & GroupId);
+export const SEALED_LOG_FACTS = {
+  sealed_log_kept: fact('The log of a sealed group was retained.', SEALED_LOGS.schema.shape),
+  sealed_log_deleted: fact('The log of a sealed group was deleted.', GROUP_REF),
+};
+type SealedLogFacts = FactOf<typeof SEALED_LOG_FACTS>;
+
+export const NO_SEALED_LOG = {
+  code: 'not-found',
+  detail: 'there is no sealed log %s@%s',
+  remedy: '`quorate groups sealed` lists those that are kept',
+} as const satisfies RefusalReason;
 
 export function keepLog(ctx: RuleContext, row: SealedLogRow): void {
   const logs = ctx.tables.of(SEALED_LOGS);
@@ -88,7 +91,7 @@ export function keepLog(ctx: RuleContext, row: SealedLogRow): void {
 
 function deleteLog(ctx: RuleContext, { id, incarnation }: GroupId): Decision {
   if (sealedLog(ctx.tables, { id, incarnation }) === undefined)
-    return refuse('not-found', `there is no sealed log ${id}@${incarnation}`);
+    return refuseFor(NO_SEALED_LOG, undefined, id, incarnation);
   ctx.emit<SealedLogFacts>({ type: 'sealed_log_deleted', id, incarnation });
   return undefined;
 }
@@ -98,8 +101,8 @@ export const deleteSealedLog = command({
   role: 'operator',
   traffic: 'control',
   whenFull: 'accept',
-  since: 2,
-  schema: z.object({ id: GROUP_ID, incarnation: INCARNATION }),
+  since: SEALED_LOGS_SINCE,
+  schema: z.object(GROUP_REF),
   decide: deleteLog,
 });
 

@@ -13,37 +13,38 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from '../state-machine/projection.ts';
-import type { ReadonlyTable, TableDefinition } from '../tables/table.ts';
+import type { ReadonlyTable } from '../tables/table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { GROUP_ID, INCARNATION, liveGroup } from './group-table.ts';
 
 /** Maximum number of summaries in one entry. */
 export const SUMMARIES_MAX = 1000;
+export const SUMMARIES_SINCE = 2;
 
 const COUNTS = z
   .array(
     z.object({
-      status: z.enum(JOB_STATUSES),
+      status: z.enum(JOB_STATUSES).describe('A status that at least one job has.'),
       count: z.int().min(1).describe('The number of jobs in this status.'),
     }),
   )
   .max(JOB_STATUSES.length);
 
-export const SUMMARY = z.object({
-  group: GROUP_ID,
-  incarnation: INCARNATION,
-  index: z.int().min(1).describe('The entry of the group after which its jobs were counted.'),
-  jobs: COUNTS.describe('Its jobs across datacenters, by status.'),
-  dc_jobs: COUNTS.describe('Its jobs inside datacenters, by status.'),
-});
-export type SummaryRow = Readonly<z.output<typeof SUMMARY>>;
-
-export const GROUP_SUMMARIES: TableDefinition<SummaryRow> = {
+export const GROUP_SUMMARIES = defineTable({
   name: 'group_summaries',
   key: (row) => String(row.incarnation),
-  columns: ['group', 'incarnation', 'index', 'jobs', 'dc_jobs'],
-  since: 2,
+  columns: {
+    group: GROUP_ID,
+    incarnation: INCARNATION,
+    index: z.int().min(1).describe('The entry of the group after which its jobs were counted.'),
+    jobs: COUNTS.describe('Its jobs across datacenters, by status.'),
+    dc_jobs: COUNTS.describe('Its jobs inside datacenters, by status.'),
+  },
+  since: SUMMARIES_SINCE,
   indexes: { by_name: ['group', 'incarnation'] },
-};
+});
+export type SummaryRow = RowOf<typeof GROUP_SUMMARIES>;
 
 /**
  * Counts the jobs of a group by status.
@@ -79,9 +80,10 @@ function textOf({ jobs, dc_jobs }: Pick<SummaryRow, 'jobs' | 'dc_jobs'>): string
   return [jobs, dc_jobs].map((counts) => counts.map((it) => it.status + it.count).join()).join('/');
 }
 
-export interface GroupSummarized extends SummaryRow {
-  readonly type: 'group_summarized';
-}
+export const SUMMARY_FACTS = {
+  group_summarized: fact('A group reported its jobs by status.', GROUP_SUMMARIES.schema.shape),
+};
+type GroupSummarized = FactOf<typeof SUMMARY_FACTS>;
 
 function summarize(ctx: RuleContext, summaries: readonly SummaryRow[]): undefined {
   for (const summary of summaries)
@@ -94,9 +96,13 @@ export const summarizeGroups = command({
   origin: 'engine',
   role: 'admin',
   traffic: 'control',
-  since: 2,
+  since: SUMMARIES_SINCE,
   schema: z.object({
-    summaries: z.array(SUMMARY).min(1).max(SUMMARIES_MAX).describe('One for each group.'),
+    summaries: z
+      .array(GROUP_SUMMARIES.schema)
+      .min(1)
+      .max(SUMMARIES_MAX)
+      .describe('One for each group.'),
   }),
   decide: (ctx, { summaries }) => summarize(ctx, summaries),
 });

@@ -4,27 +4,20 @@ import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Decision, RuleContext } from '../state-machine/projection.ts';
 import { claimKey, gateLeader, JOB_CLAIMS } from './claim-table.ts';
 import { claim, emitRelease, release } from './claims.ts';
-import { ADDRESS, gateCommand, JOB, jobCommand } from './job-command.ts';
+import { gateCommand, HOLDER_ADDRESS, JOB, jobCommand, SEEN_TOKEN } from './job-command.ts';
 import { LEADERSHIP_CLAIM, processLeadershipClaim } from './leadership-claim.ts';
+import { DC_ID } from './job-table.ts';
 
 const LEASE_SECONDS_MAX = 24 * 60 * 60;
 const LEASE_SECONDS = 30;
 
-const SEEN_TOKEN = TOKEN.describe(
-  'The token of the claim to take over. If the claim has another token now, the command is refused.',
-);
-const DATACENTER = JOB.extend({ dc_id: IDENTIFIER });
+const DATACENTER = JOB.extend({ dc_id: DC_ID });
 const LEADING = JOB.extend({
   leader_id: IDENTIFIER.describe('The gate that is to lead the job.'),
-  leader_addr: ADDRESS,
+  leader_addr: HOLDER_ADDRESS,
 });
 
-interface LeadershipRequest {
-  readonly job_id: string;
-  readonly leader_id: string;
-  readonly leader_addr: string | null;
-  readonly seen_token?: number;
-}
+type LeadershipRequest = z.output<typeof LEADING> & { readonly seen_token?: number };
 
 function lead(
   ctx: RuleContext,
@@ -73,8 +66,8 @@ export const CLAIM_COMMANDS = {
     summary: 'Make a manager responsible for a job in a datacenter.',
     traffic: 'control',
     schema: DATACENTER.extend({
-      manager_id: IDENTIFIER,
-      manager_addr: ADDRESS,
+      manager_id: IDENTIFIER.describe('The manager that is to run the job in the datacenter.'),
+      manager_addr: HOLDER_ADDRESS,
       seen_token: SEEN_TOKEN.nullable()
         .default(null)
         .describe('The token of the claim to take over; null: claim only if no manager holds it.'),
@@ -96,8 +89,13 @@ export const CLAIM_COMMANDS = {
     summary: 'Grant a gate the lease of one datacenter of a job, unless another gate holds it.',
     traffic: 'control',
     schema: DATACENTER.extend({
-      lease_holder: IDENTIFIER,
-      lease_seconds: z.int().min(1).max(LEASE_SECONDS_MAX).default(LEASE_SECONDS),
+      lease_holder: IDENTIFIER.describe('The gate that gets the lease.'),
+      lease_seconds: z
+        .int()
+        .min(1)
+        .max(LEASE_SECONDS_MAX)
+        .default(LEASE_SECONDS)
+        .describe('The length of the lease in seconds.'),
     }),
     decide: (ctx, { job_id, dc_id, lease_holder: holder, lease_seconds }) =>
       claim(ctx, {

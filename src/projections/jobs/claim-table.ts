@@ -1,42 +1,37 @@
 /** The table of claims on jobs: leaders, datacenter managers and datacenter leases. */
+import { z } from 'zod';
 import { isGrantExpired } from '../state-machine/grants.ts';
 import type { Moment, ReadonlyTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import { GATES, isLive } from './gate-table.ts';
-import { JOBS } from './job-table.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
+import {
+  CHANGED_INDEX,
+  COUNT,
+  IDENTIFIER,
+  INDEX,
+  TIME,
+  timeWhen,
+  TOKEN,
+} from '../state-machine/fields.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { GATES, isLive } from './gate-table.ts';
+import { ADDRESS, JOB_ID, JOBS } from './job-table.ts';
 
 /** The maximum number of claims across all jobs. Further claims are rejected. */
 export const CLAIMS_MAX = 100_000;
 
-/** The first three kinds belong to a job across datacenters. `job_leader` belongs to a job inside one datacenter. */
-export const CLAIM_KINDS = ['gate_leader', 'dc_manager', 'dc_lease', 'job_leader'] as const;
-export type ClaimKind = (typeof CLAIM_KINDS)[number];
+/** The rules version since which a token counts only for its own job, and only while its claim is held. */
+export const STRICT_FENCING_SINCE = 3;
 
 /** Identifies a claim. Each key has at most one holder. */
-export interface ClaimKey {
-  readonly kind: ClaimKind;
-  readonly job_id: string;
-  /** The datacenter, or null for a claim on the whole job. */
-  readonly dc_id: string | null;
-}
-
-export interface ClaimRow extends ClaimKey {
-  readonly holder: string;
-  /** The holder's address, or null if none was given. */
-  readonly address: string | null;
-  readonly token: number;
-  readonly claimed_at: number;
-  /** The lease length, or null if the claim lasts until it is released or taken over. */
-  readonly lease_ms: number | null;
-  readonly deadline_at: number | null;
-  /**
-   * The session of the gate that holds the lease. The lease stays valid while that session is live. Null if the claim
-   * is not tied to a session, or, since rules version 3, if that session has ended.
-   */
-  readonly session: number | null;
-  readonly changed_index: number;
-}
+export const CLAIM_KEY = z.object({
+  kind: z
+    .enum(['gate_leader', 'dc_manager', 'dc_lease', 'job_leader'])
+    .describe('The claimed role. Only `job_leader` belongs to a job inside a datacenter.'),
+  job_id: JOB_ID,
+  dc_id: IDENTIFIER.nullable().describe('The datacenter; null: the claim is on the whole job.'),
+});
+export type ClaimKey = Readonly<z.output<typeof CLAIM_KEY>>;
+export type ClaimKind = ClaimKey['kind'];
 
 export function gateLeader(job_id: string): ClaimKey {
   return { kind: 'gate_leader', job_id, dc_id: null };
@@ -51,22 +46,21 @@ export function claimsLabel({ kind, job_id }: ClaimKey): string {
   return `${kind}/${job_id}`;
 }
 
-export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
+export const JOB_CLAIMS = defineTable({
   name: 'job_claims',
   key: claimKey,
-  columns: [
-    'kind',
-    'job_id',
-    'dc_id',
-    'holder',
-    'address',
-    'token',
-    'claimed_at',
-    'lease_ms',
-    'deadline_at',
-    'session',
-    'changed_index',
-  ],
+  columns: {
+    ...CLAIM_KEY.shape,
+    holder: IDENTIFIER.describe('The gate or manager that was granted the claim.'),
+    address: ADDRESS.nullable().describe('The address of the holder of the claim.'),
+    token: TOKEN,
+    claimed_at: timeWhen('the claim was granted'),
+    lease_ms: COUNT.nullable().describe('The length of the lease in milliseconds; null: no lease.'),
+    deadline_at: TIME.nullable().describe('When the lease ends, in milliseconds since 1970.'),
+    // Since `EXPIRY_SINCE`, the end of the session resets this column to null.
+    session: INDEX.nullable().describe('The gate session that keeps the lease alive, if any.'),
+    changed_index: CHANGED_INDEX,
+  },
   since: 2,
   indexes: {
     by_job: ['job_id', 'kind', (row) => row.dc_id ?? ''],
@@ -80,7 +74,9 @@ export const JOB_CLAIMS: TableDefinition<ClaimRow> = {
   },
   counters: { of_job: claimsLabel },
   heavy: countedColumns('job_id', 'dc_id', 'holder', 'address'),
-};
+});
+export type ClaimRow = RowOf<typeof JOB_CLAIMS>;
+export const CLAIM_COLUMN = JOB_CLAIMS.schema.shape;
 
 /** Returns the claim for a key, or undefined if it is missing, fenced off or expired at `moment`. */
 export function heldClaim(

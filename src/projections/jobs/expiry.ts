@@ -1,7 +1,6 @@
 /** The duties that record the ends of gate sessions and of datacenter leases, since rules version 3. */
 import { z } from 'zod';
 import { type Grant, grantExpiresAt, isGrantExpired } from '../state-machine/grants.ts';
-import { IDENTIFIER } from '../state-machine/fields.ts';
 import {
   command,
   type Due,
@@ -14,12 +13,18 @@ import {
 import { type ClaimRow, JOB_CLAIMS } from './claim-table.ts';
 import { expireLease } from './claims.ts';
 import { expireSession } from './gate-sessions.ts';
-import { GATES } from './gate-table.ts';
+import { EXPIRY_SINCE, GATES } from './gate-table.ts';
+import { DC_ID, JOB_ID } from './job-table.ts';
 
-const DUTY = { origin: 'duty', traffic: 'control', whenFull: 'accept', since: 3 } as const;
+const DUTY = {
+  origin: 'duty',
+  traffic: 'control',
+  whenFull: 'accept',
+  since: EXPIRY_SINCE,
+} as const;
 
-const GATE = z.object({ gate_id: IDENTIFIER });
-const LEASE = z.object({ job_id: IDENTIFIER, dc_id: IDENTIFIER });
+const GATE = GATES.schema.pick({ gate_id: true });
+const LEASE = z.object({ job_id: JOB_ID, dc_id: DC_ID });
 
 export const EXPIRY_COMMANDS = {
   expire_gates: command({
@@ -58,7 +63,7 @@ function earliest<Row extends Grant>(rows: Iterable<Row>, { at }: Moment): reado
 }
 
 export function dueExpiries(tables: ReadonlyTables, moment: Moment): Due {
-  if (moment.rules < 3) return NOTHING_DUE;
+  if (moment.rules < EXPIRY_SINCE) return NOTHING_DUE;
   const gates = earliest(tables.of(GATES).select('by_deadline', []), moment);
   // The cast is safe because the index holds only claims that have a deadline.
   const leases = earliest(

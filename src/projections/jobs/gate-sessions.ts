@@ -9,25 +9,28 @@
  *
  * Claims of jobs that are over stay, as a record of who ran them.
  */
+import { z } from 'zod';
 import type {
   Moment,
   ReadonlyTables,
   RuleContext,
   WritableTables,
 } from '../state-machine/projection.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import { claimKey, type ClaimKind, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { emitRelease } from './claims.ts';
-import { type GateRow, GATES, isLive } from './gate-table.ts';
+import { GATE_COLUMN, type GateRow, GATES, isLive } from './gate-table.ts';
 import { JOBS } from './job-table.ts';
 
-export type SessionEnd = 'dead' | 'left' | 'expired' | 'restarted';
-
-export interface GateSessionEnded {
-  readonly type: 'gate_session_ended';
-  readonly gate_id: string;
-  readonly session: number;
-  readonly reason: SessionEnd;
-}
+export const SESSION_FACTS = {
+  gate_session_ended: fact('The session of a gate ended.', {
+    gate_id: GATE_COLUMN.gate_id,
+    session: GATE_COLUMN.session,
+    reason: z.enum(['dead', 'left', 'expired', 'restarted']).describe('Why the session ended.'),
+  }),
+};
+type GateSessionEnded = FactOf<typeof SESSION_FACTS>;
+export type SessionEnd = GateSessionEnded['reason'];
 
 const RELEASED: Readonly<Record<SessionEnd, readonly ClaimKind[]>> = {
   dead: ['gate_leader', 'dc_lease'],

@@ -10,24 +10,31 @@
  * renew the old datacenter leases. `gate-sessions.ts` describes what the end of a session releases.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, type RefusalReason, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
+  type FoldsOf,
   type Moment,
   type RuleContext,
-  type WritableTables,
 } from '../state-machine/projection.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import {
   endSession,
   expireSession,
   foldSessionEnd,
-  type GateSessionEnded,
+  SESSION_FACTS,
   type SessionEnd,
 } from './gate-sessions.ts';
-import { GATES, GATES_MAX, type GateRow, type GateState, isLive } from './gate-table.ts';
-import { ADDRESS } from './job-command.ts';
+import {
+  EXPIRY_SINCE,
+  GATE_COLUMN,
+  type GateRow,
+  GATES,
+  GATES_MAX,
+  type GateState,
+  isLive,
+} from './gate-table.ts';
 
 const EVENTS_MAX = 1000;
 const LEASE_SECONDS_MAX = 60 * 60;
@@ -42,34 +49,38 @@ const STATE_AFTER = {
 } as const satisfies Readonly<Record<string, GateState>>;
 
 const EVENT = z.object({
-  node_id: IDENTIFIER,
-  event: z.enum(Object.keys(STATE_AFTER) as (keyof typeof STATE_AFTER)[]),
-  node_addr: ADDRESS,
-  lease_seconds: z.int().min(1).max(LEASE_SECONDS_MAX).default(LEASE_SECONDS),
+  node_id: GATE_COLUMN.gate_id,
+  event: z
+    .enum(Object.keys(STATE_AFTER) as (keyof typeof STATE_AFTER)[])
+    .describe('The observed change.'),
+  node_addr: GATE_COLUMN.address.default(null),
+  lease_seconds: z
+    .int()
+    .min(1)
+    .max(LEASE_SECONDS_MAX)
+    .default(LEASE_SECONDS)
+    .describe('The length of the lease in seconds.'),
 });
 type GateEvent = z.output<typeof EVENT>;
 
-/** Marks the gate as alive and restarts its lease. */
-interface GateRenewed {
-  readonly type: 'gate_renewed';
-  readonly gate_id: string;
-  readonly address: string | null;
-  readonly session: number;
-  readonly lease_ms: number;
-}
+const GATE = { gate_id: GATE_COLUMN.gate_id };
 
-interface GateStateChanged {
-  readonly type: 'gate_state_changed';
-  readonly gate_id: string;
-  readonly state: GateState;
-}
+export const GATE_FACTS = {
+  ...SESSION_FACTS,
+  gate_renewed: fact(
+    'A gate was reported alive, and its lease began anew.',
+    GATES.schema.pick({ gate_id: true, address: true, session: true, lease_ms: true }).shape,
+  ),
+  gate_state_changed: fact('A gate became suspect or gone.', { ...GATE, state: GATE_COLUMN.state }),
+  gate_forgotten: fact('A gate that was gone was deleted to make room for another.', GATE),
+};
+type GateFacts = FactOf<typeof GATE_FACTS>;
 
-interface GateForgotten {
-  readonly type: 'gate_forgotten';
-  readonly gate_id: string;
-}
-
-export type GateFacts = GateRenewed | GateStateChanged | GateSessionEnded | GateForgotten;
+export const TOO_MANY_GATES = {
+  code: 'backpressure',
+  detail: 'too many gates are known',
+  remedy: 'let a gate leave first, or use another group',
+} as const satisfies RefusalReason;
 
 /** The events that end a session. */
 const SESSION_ENDS: Readonly<Partial<Record<GateEvent['event'], SessionEnd>>> = {
@@ -79,7 +90,7 @@ const SESSION_ENDS: Readonly<Partial<Record<GateEvent['event'], SessionEnd>>> = 
 };
 
 function observe(ctx: RuleContext, event: GateEvent): Refusal | undefined {
-  if (ctx.rules >= 3) settleSession(ctx, event);
+  if (ctx.rules >= EXPIRY_SINCE) settleSession(ctx, event);
   const state = STATE_AFTER[event.event];
   return state === 'alive' ? renew(ctx, event) : setGateState(ctx, event.node_id, state);
 }
@@ -122,15 +133,14 @@ function setGateState(ctx: RuleContext, gate_id: string, state: GateState): unde
 
 /** Reports whether only a new session can bring the gate back. Under rules version 2, a suspicion did, too. */
 function staysGone({ rules }: Moment, { state }: GateRow): boolean {
-  return rules >= 3 && state === 'gone';
+  return rules >= EXPIRY_SINCE && state === 'gone';
 }
 
 function makeRoom(ctx: RuleContext): Refusal | undefined {
   const gates = ctx.tables.of(GATES);
   if (gates.size < GATES_MAX) return undefined;
   const [gone] = gates.select('by_state', ['gone']);
-  if (gone === undefined)
-    return refuse('backpressure', 'too many gates are known', { limit: GATES_MAX });
+  if (gone === undefined) return refuseFor(TOO_MANY_GATES, { limit: GATES_MAX });
   ctx.emit<GateFacts>({ type: 'gate_forgotten', gate_id: gone.gate_id });
   return undefined;
 }
@@ -149,32 +159,25 @@ export const GATE_COMMANDS = {
     traffic: 'control',
     whenFull: 'accept',
     since: 2,
-    schema: z.object({ events: z.array(EVENT).min(1).max(EVENTS_MAX) }),
+    schema: z.object({
+      events: z.array(EVENT).min(1).max(EVENTS_MAX).describe('The events, in order.'),
+    }),
     decide: (ctx, { events }) => observeAll(ctx, events),
   }),
 };
 
-export const GATE_FOLDS = {
-  gate_renewed: (
-    tables: WritableTables,
-    { type: _type, ...renewed }: GateRenewed,
-    { at, token }: Moment,
-  ): void =>
+export const GATE_FOLDS: FoldsOf<GateFacts> = {
+  gate_renewed: (tables, { type: _type, ...renewed }, { at, token }) =>
     tables.of(GATES).put({
       ...renewed,
       state: 'alive',
       deadline_at: at + renewed.lease_ms,
       changed_index: token,
     }),
-  gate_state_changed: (
-    tables: WritableTables,
-    { gate_id, state }: GateStateChanged,
-    { token }: Moment,
-  ): void => {
+  gate_state_changed: (tables, { gate_id, state }, { token }) => {
     const row = tables.of(GATES).get(gate_id);
     if (row !== undefined) tables.of(GATES).put({ ...row, state, changed_index: token });
   },
   gate_session_ended: foldSessionEnd,
-  gate_forgotten: (tables: WritableTables, { gate_id }: GateForgotten): void =>
-    tables.of(GATES).remove(gate_id),
+  gate_forgotten: (tables, { gate_id }) => tables.of(GATES).remove(gate_id),
 };

@@ -1,7 +1,7 @@
 /** Shared schemas and checks for job commands. Each command names a job and is checked against its state first. */
 import { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
+import { TOKEN } from '../state-machine/fields.ts';
 import type { Refusal } from '../state-machine/outcome.ts';
 import {
   command,
@@ -12,24 +12,26 @@ import {
   type RuleContext,
   type WhenFull,
 } from '../state-machine/projection.ts';
-import { JSON_OBJECT, TEXT } from '../work-queue/items/work-item.ts';
-import { gateLeader } from './claim-table.ts';
+import { JSON_OBJECT } from '../work-queue/items/work-item.ts';
+import { CLAIM_COLUMN, gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
 import {
   checkLegal,
-  LEGAL_JOB_COMMANDS,
   type JobCommand,
   type JobStatus,
+  LEGAL_JOB_COMMANDS,
   type State,
 } from './job-states.ts';
-import { JOBS } from './job-table.ts';
+import { JOB_ID, JOBS } from './job-table.ts';
 
-export const JOB = z.object({ job_id: IDENTIFIER });
-export const ADDRESS = z.string().min(1).max(255).nullable().default(null);
+/** The rules version since which the commands of a gate accept the token of the job's leader. */
+export const GATE_TOKENS_SINCE = 3;
 
-const ERRORS_MAX = 16;
-export const ERRORS = z.array(TEXT).max(ERRORS_MAX);
-export const COUNT = z.int().min(0).default(0);
+export const JOB = z.object({ job_id: JOB_ID });
+export const HOLDER_ADDRESS = CLAIM_COLUMN.address.default(null);
+export const SEEN_TOKEN = TOKEN.describe(
+  'The token of the claim to take over. If the claim has another token now, the command is refused.',
+);
 
 /** The maximum length of caller-supplied JSON, in characters. Bounded because rows are kept in memory. */
 const JSON_LENGTH_MAX = 64 * 1024;
@@ -42,9 +44,11 @@ export const BOUNDED_JSON = JSON_OBJECT.refine(
   `it is too large; send at most ${JSON_LENGTH_MAX} characters of JSON`,
 );
 
-interface Named {
-  readonly job_id: string;
-}
+export const SUBMISSION = BOUNDED_JSON.describe(
+  'The parameters of the job for its managers: any JSON object of up to 65 536 characters.',
+);
+
+type Named = z.output<typeof JOB>;
 
 interface Spec<Schema extends z.ZodType<Named>> {
   readonly summary: string;
@@ -88,7 +92,7 @@ export function withToken<Shape extends z.ZodRawShape>(
   schema: z.ZodObject<Shape>,
   token: typeof GATE_TOKEN,
 ) {
-  const former = [{ until: 3, schema: schema.extend({ token: NEEDS_VERSION_3 }) }];
+  const former = [{ until: GATE_TOKENS_SINCE, schema: schema.extend({ token: NEEDS_VERSION_3 }) }];
   return { schema: schema.extend({ token }), former };
 }
 

@@ -1,56 +1,71 @@
 /** Queries for jobs and the DC-manager map. Claims that are fenced off are omitted. */
+import { z } from 'zod';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { rulesInForce } from '../state-machine/rules.ts';
-import { claimKey, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
+import { timeWhen, TOKEN } from '../state-machine/fields.ts';
+import { CLAIM_COLUMN, claimKey, type ClaimRow, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
 import { type GateRow, GATES } from './gate-table.ts';
 import type { JobStatus } from './job-states.ts';
-import { type JobRow, JOBS } from './job-table.ts';
+import { DC_ID, JOB_ID, type JobRow, JOBS } from './job-table.ts';
 import {
-  type Aggregate,
+  Aggregate,
   aggregate,
   countedResults,
   DC_RESULTS,
-  type DcResultRow,
   WORKFLOW_DC_RESULTS,
   type WorkflowResultRow,
 } from './result-table.ts';
 
-/** An entry of the DC-manager map: the manager of one job in one datacenter. */
-export interface DcManager {
-  readonly job_id: string;
-  readonly dc_id: string;
-  readonly manager_id: string;
-  readonly manager_addr: string | null;
-  readonly token: number;
-  readonly claimed_at: number;
-  readonly changed_index: number;
-}
+export const DcManager = z
+  .object({
+    job_id: JOB_ID,
+    dc_id: DC_ID,
+    manager_id: CLAIM_COLUMN.holder.describe('The manager of the job in the datacenter.'),
+    manager_addr: CLAIM_COLUMN.address,
+    token: TOKEN,
+    claimed_at: CLAIM_COLUMN.claimed_at,
+    changed_index: CLAIM_COLUMN.changed_index,
+  })
+  .meta({ id: 'DcManager', description: 'The manager of a job in one datacenter.' });
+export type DcManager = Readonly<z.output<typeof DcManager>>;
 
-export interface JobLeader {
-  readonly leader_id: string;
-  readonly leader_addr: string | null;
-  readonly token: number;
-  readonly claimed_at: number;
-}
+export const JobLeader = z
+  .object({
+    leader_id: CLAIM_COLUMN.holder.describe('The gate or manager that leads the job.'),
+    leader_addr: CLAIM_COLUMN.address,
+    token: TOKEN,
+    claimed_at: CLAIM_COLUMN.claimed_at,
+  })
+  .meta({ id: 'JobLeader', description: 'The leader of a job.' });
+export type JobLeader = Readonly<z.output<typeof JobLeader>>;
 
-export interface DcLease {
-  readonly dc_id: string;
-  readonly lease_holder: string;
-  readonly token: number;
-  /** The earliest time at which the lease can expire. A change of the Raft leader may add a grace period. */
-  readonly deadline_at: number;
-}
+const DcLease = z
+  .object({
+    dc_id: DC_ID,
+    lease_holder: CLAIM_COLUMN.holder.describe('The gate that holds the lease.'),
+    token: TOKEN,
+    // A gate session, or the grace period after a change of the Raft leader, can extend the lease.
+    deadline_at: timeWhen('the lease ends at the earliest'),
+  })
+  .meta({ id: 'DcLease', description: 'The lease of a gate for one datacenter of a job.' });
+type DcLease = Readonly<z.output<typeof DcLease>>;
 
-export interface JobView extends JobRow {
-  /** The gate that leads the job, or null if there is none. */
-  readonly leader: JobLeader | null;
-  readonly dc_managers: readonly DcManager[];
-  readonly leases: readonly DcLease[];
-  /** The results that datacenters have reported. */
-  readonly results: readonly DcResultRow[];
-  readonly aggregate: Aggregate;
-}
+const DcResult = DC_RESULTS.schema.meta({
+  id: 'DcResult',
+  description: 'The result of a job in one datacenter.',
+});
+
+export const Job = JOBS.schema
+  .extend({
+    leader: JobLeader.nullable().describe('The gate that leads the job; null: none.'),
+    dc_managers: z.array(DcManager).describe('The managers of the job, by datacenter.').readonly(),
+    leases: z.array(DcLease).describe('Leases of gates, by datacenter.').readonly(),
+    results: z.array(DcResult).describe('The results that datacenters reported.').readonly(),
+    aggregate: Aggregate,
+  })
+  .meta({ id: 'Job', description: 'A job across datacenters.' });
+export type JobView = Readonly<z.output<typeof Job>>;
 
 /** Returns the view of a job, or undefined if the job does not exist. */
 export function jobView(tables: ReadonlyTables, job_id: string): JobView | undefined {

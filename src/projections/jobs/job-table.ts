@@ -1,10 +1,20 @@
 /** The table of jobs that gates coordinate across datacenters. */
+import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { Moment, WritableTables } from '../state-machine/projection.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import type { Json } from '../work-queue/items/work-item.ts';
-import { isEnd, type JobStatus } from './job-states.ts';
+import {
+  CHANGED_INDEX,
+  COUNT,
+  IDENTIFIER,
+  TIME,
+  timeWhen,
+  TOKEN,
+} from '../state-machine/fields.ts';
+import { JSON_OBJECT, TEXT } from '../work-queue/items/work-item.ts';
+import type { RefusalReason } from '../state-machine/outcome.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+import { isEnd, JOB_STATUSES } from './job-states.ts';
 
 /**
  * The maximum number of jobs. At the limit, the job that ended first is evicted. If no job has ended, new jobs are
@@ -13,47 +23,48 @@ import { isEnd, type JobStatus } from './job-states.ts';
 export const JOBS_MAX = 10_000;
 /** The maximum number of datacenters per job. */
 export const DATACENTERS_MAX = 64;
+const ERRORS_MAX = 16;
 
-export interface JobRow {
-  readonly job_id: string;
-  readonly status: JobStatus;
-  /** The datacenters in which the job runs, sorted. Empty until they are set. */
-  readonly target_dcs: readonly string[];
-  /** Completed units of work, as reported by the gate so far. */
-  readonly total_completed: number;
-  readonly total_failed: number;
-  /** Completed units of work per second, in thousandths. */
-  readonly rate_milli: number;
-  readonly errors: readonly string[];
-  /** The submitted job definition, or null if none was given. */
-  readonly submission: Json | null;
-  /** The address to notify when the job ends, or null if there is none. */
-  readonly callback_addr: string | null;
-  /** Claims on this job with a lower token are stale. */
-  readonly fence_token: number;
-  readonly created_at: number;
-  readonly ended_at: number | null;
-  readonly changed_index: number;
-}
+export const TOO_MANY_DATACENTERS = {
+  code: 'conflict',
+  detail: 'the job has too many datacenters',
+  remedy: 'split it into several jobs',
+} as const satisfies RefusalReason;
 
-export const JOBS: TableDefinition<JobRow> = {
+export const JOB_ID = IDENTIFIER.describe('The id of the job.');
+export const DC_ID = IDENTIFIER.describe('The name of the datacenter.');
+export const ADDRESS = z.string().min(1).max(255);
+export const CALLBACK =
+  'The address to notify when the job ends. Quorate stores it, and sends nothing.';
+export const ERRORS = z.array(TEXT).max(ERRORS_MAX).describe('Error messages.');
+
+/** The progress of a job, overall or in one datacenter. */
+export const TOTALS = z.object({
+  total_completed: COUNT.describe('The number of completed units of work.'),
+  total_failed: COUNT.describe('The number of failed units of work.'),
+  rate_milli: COUNT.describe('Completed units of work per second, in thousandths.'),
+});
+
+export const JOBS = defineTable({
   name: 'jobs',
   key: (row) => row.job_id,
-  columns: [
-    'job_id',
-    'status',
-    'target_dcs',
-    'total_completed',
-    'total_failed',
-    'rate_milli',
-    'errors',
-    'submission',
-    'callback_addr',
-    'fence_token',
-    'created_at',
-    'ended_at',
-    'changed_index',
-  ],
+  columns: {
+    job_id: JOB_ID,
+    status: z.enum(JOB_STATUSES).describe('The status of the job. It never moves back.'),
+    target_dcs: z
+      .array(IDENTIFIER)
+      .max(DATACENTERS_MAX)
+      .describe('The datacenters in which the job is to run.')
+      .readonly(),
+    ...TOTALS.shape,
+    errors: ERRORS.readonly(),
+    submission: JSON_OBJECT.nullable().describe('The submitted parameters; null: none.'),
+    callback_addr: ADDRESS.nullable().describe(CALLBACK),
+    fence_token: TOKEN.describe('Claims of the job with a lower token have ended.'),
+    created_at: timeWhen('the job was added'),
+    ended_at: TIME.nullable().describe('When the job ended, in milliseconds since 1970.'),
+    changed_index: CHANGED_INDEX,
+  },
   since: 2,
   heavy: countedColumns('job_id', 'target_dcs', 'callback_addr', 'submission', 'errors'),
   indexes: {
@@ -62,7 +73,9 @@ export const JOBS: TableDefinition<JobRow> = {
     by_end: (row) => (row.ended_at === null ? [] : [[row.ended_at]]),
   },
   counters: { status: (row) => row.status },
-};
+});
+export type JobRow = RowOf<typeof JOBS>;
+export const JOB_COLUMN = JOBS.schema.shape;
 
 /** Updates columns of an existing job, and maintains `changed_index` and `ended_at`. */
 export function changeJob(

@@ -5,8 +5,8 @@
  * Deleting a job also deletes its claims and results. `job-states.ts` lists the legal commands for each state.
  */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { TOKEN } from '../state-machine/fields.ts';
+import { type Refusal, type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
 import {
   type Decision,
   type FoldsOf,
@@ -15,59 +15,66 @@ import {
   type WritableTables,
 } from '../state-machine/projection.ts';
 import type { WritableTable } from '../tables/table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import { CLAIM_COMMANDS } from './claim-commands.ts';
-import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS } from './claim-table.ts';
+import { claimKey, fenceOf, isFencedOff, JOB_CLAIMS, STRICT_FENCING_SINCE } from './claim-table.ts';
 import { dueExpiries, EXPIRY_COMMANDS } from './expiry.ts';
 import { settleEndedSessions } from './gate-sessions.ts';
-import { GATE_COMMANDS, GATE_FOLDS, type GateFacts } from './gates.ts';
-import { GATES } from './gate-table.ts';
+import { GATE_COMMANDS, GATE_FACTS, GATE_FOLDS, TOO_MANY_GATES } from './gates.ts';
+import { EXPIRY_SINCE, GATES } from './gate-table.ts';
 import { DC_RESULTS, WORKFLOW_DC_RESULTS } from './result-table.ts';
 import {
   endJobIfReported,
-  NO_TARGET,
   RESULT_COMMANDS,
+  RESULT_FACTS,
   RESULT_FOLDS,
-  type ResultFacts,
+  RESULT_REFUSALS,
 } from './results.ts';
+import { checkTokenIssued, CLAIM_FACTS, CLAIM_FOLDS, CLAIM_REFUSALS } from './claims.ts';
+import { gateCommand, JOB, SUBMISSION } from './job-command.ts';
+import { applySetJob, checkSetJob, DATACENTERS, SET_JOB, type SetJob } from './set-job.ts';
 import {
-  CLAIM_FOLDS,
-  type ClaimGranted,
-  type ClaimReleased,
-  checkTokenIssued,
-  GONE_GATE,
-  type LeaseExpired,
-} from './claims.ts';
-import { BOUNDED_JSON, JOB, gateCommand } from './job-command.ts';
-import { applySetJob, DATACENTERS, checkSetJob, SET_JOB, type SetJob } from './set-job.ts';
-import { changeJob, DATACENTERS_MAX, type JobRow, JOBS, JOBS_MAX } from './job-table.ts';
+  ADDRESS,
+  CALLBACK,
+  changeJob,
+  DATACENTERS_MAX,
+  DC_ID,
+  JOB_COLUMN,
+  JOB_ID,
+  type JobRow,
+  JOBS,
+  JOBS_MAX,
+  TOO_MANY_DATACENTERS,
+} from './job-table.ts';
 
-export interface JobDeleted {
-  readonly type: 'job_deleted';
-  readonly job_id: string;
-}
+const FACTS = {
+  ...CLAIM_FACTS,
+  ...GATE_FACTS,
+  ...RESULT_FACTS,
+  job_set: fact('A job was added or updated with the fields of the command.', JOB.shape),
+  job_targets_set: fact('The target datacenters of a job were set.', {
+    job_id: JOB_ID,
+    target_dcs: DATACENTERS,
+  }),
+  job_fenced: fact('The fence token of a job was raised.', {
+    job_id: JOB_ID,
+    fence_token: JOB_COLUMN.fence_token,
+  }),
+  job_callback_set: fact('The callback address of a job was set or removed.', {
+    job_id: JOB_ID,
+    callback_addr: JOB_COLUMN.callback_addr,
+  }),
+  job_submission_set: fact('A job got the submission in the command.', JOB.shape),
+  job_deleted: fact('A job was deleted with its claims and results.', JOB.shape),
+};
+type Facts = FactOf<typeof FACTS>;
+export type JobDeleted = FactOf<typeof FACTS, 'job_deleted'>;
 
-type Facts =
-  /** The fold reads the job's fields from the command. */
-  | { readonly type: 'job_set'; readonly job_id: string }
-  | {
-      readonly type: 'job_targets_set';
-      readonly job_id: string;
-      readonly target_dcs: readonly string[];
-    }
-  | { readonly type: 'job_fenced'; readonly job_id: string; readonly fence_token: number }
-  | JobDeleted
-  | {
-      readonly type: 'job_callback_set';
-      readonly job_id: string;
-      readonly callback_addr: string | null;
-    }
-  /** The fold reads the submission from the command. */
-  | { readonly type: 'job_submission_set'; readonly job_id: string }
-  | ClaimGranted
-  | ClaimReleased
-  | LeaseExpired
-  | GateFacts
-  | ResultFacts;
+const LOW_FENCE = {
+  code: 'stale-token',
+  detail: 'the fence token is already %s',
+  remedy: 'send a larger fence_token, or leave it out',
+} as const satisfies RefusalReason;
 
 function setJob(ctx: RuleContext, said: SetJob): Decision {
   const { job_id, target_dcs } = said;
@@ -95,7 +102,7 @@ function setTargets(
 ): Refusal | undefined {
   const target_dcs = [...new Set(wanted)].toSorted();
   if (target_dcs.length > DATACENTERS_MAX)
-    return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
+    return refuseFor(TOO_MANY_DATACENTERS, { limit: DATACENTERS_MAX });
   ctx.emit<Facts>({ type: 'job_targets_set', job_id, target_dcs });
   // The job may end here, if the datacenters that have not reported are no longer targets.
   endJobIfReported(ctx, job_id);
@@ -110,12 +117,13 @@ function targetsOf({ tables }: RuleContext, job_id: string): readonly string[] {
   return tables.of(JOBS).get(job_id)?.target_dcs ?? [];
 }
 
-interface Fence {
-  readonly job_id: string;
-  readonly fence_token: number | null;
-}
+const FENCE = JOB.extend({
+  fence_token: TOKEN.nullable()
+    .default(null)
+    .describe('Claims of the job with a lower token end; null: all its claims end.'),
+});
 
-function fence(ctx: RuleContext, { job_id, fence_token }: Fence): Decision {
+function fence(ctx: RuleContext, { job_id, fence_token }: z.output<typeof FENCE>): Decision {
   const token = fence_token ?? ctx.token;
   const refusal = checkFence(ctx, token, fenceOf(ctx.tables, job_id));
   if (refusal === undefined) ctx.emit<Facts>({ type: 'job_fenced', job_id, fence_token: token });
@@ -127,8 +135,7 @@ function fence(ctx: RuleContext, { job_id, fence_token }: Fence): Decision {
  * fence off future claims.
  */
 function checkFence(ctx: RuleContext, token: number, before: number): Refusal | undefined {
-  if (token <= before)
-    return refuse('stale-token', `the fence token is already ${before}`, { token: before });
+  if (token <= before) return refuseFor(LOW_FENCE, { token: before }, before);
   return checkTokenIssued(ctx, token);
 }
 
@@ -167,7 +174,7 @@ const folds: FoldsOf<Facts> = {
     changeJob(tables, job_id, { columns: { submission }, moment });
   },
   job_deleted: (tables, { job_id }, { rules }) => {
-    if (rules >= 3) removeFencedClaims(tables, job_id);
+    if (rules >= STRICT_FENCING_SINCE) removeFencedClaims(tables, job_id);
     for (const kind of ['gate_leader', 'dc_manager', 'dc_lease'])
       removeOf(tables.of(JOB_CLAIMS), [job_id, kind]);
     removeOf(tables.of(DC_RESULTS), [job_id]);
@@ -210,7 +217,7 @@ export const jobs = projection<Facts>({
     add_target_dc: gateCommand('add_target_dc', {
       summary: 'Add one datacenter to those in which a job is to run.',
       traffic: 'dispatch',
-      schema: JOB.extend({ dc_id: IDENTIFIER }),
+      schema: JOB.extend({ dc_id: DC_ID }),
       decide: (ctx, { job_id, dc_id }) =>
         setTargets(ctx, job_id, [...targetsOf(ctx, job_id), dc_id]),
     }),
@@ -218,13 +225,13 @@ export const jobs = projection<Facts>({
       summary:
         'End the claims of a job whose token is older than the given one. By default, end all of them.',
       traffic: 'control',
-      schema: JOB.extend({ fence_token: TOKEN.nullable().default(null) }),
+      schema: FENCE,
       decide: fence,
     }),
     set_callback: gateCommand('set_callback', {
       summary: 'Set the address to notify when a job ends.',
       traffic: 'control',
-      schema: JOB.extend({ callback_addr: z.string().min(1).max(255) }),
+      schema: JOB.extend({ callback_addr: ADDRESS.describe(CALLBACK) }),
       decide: (ctx, { job_id, callback_addr }) => setCallback(ctx, job_id, callback_addr),
     }),
     remove_callback: gateCommand('remove_callback', {
@@ -237,15 +244,22 @@ export const jobs = projection<Facts>({
     set_job_submission: gateCommand('set_job_submission', {
       summary: 'Replace the submission of a job before the job is dispatched.',
       traffic: 'dispatch',
-      schema: JOB.extend({ submission: BOUNDED_JSON }),
+      schema: JOB.extend({ submission: SUBMISSION }),
       decide: (ctx, { job_id }) => {
         ctx.emit<Facts>({ type: 'job_submission_set', job_id });
         return undefined;
       },
     }),
   },
+  facts: FACTS,
   folds,
   due: dueExpiries,
-  migrations: { 3: settleEndedSessions },
-  refusals: { NO_TARGET, GONE_GATE },
+  migrations: { [EXPIRY_SINCE]: settleEndedSessions },
+  refusals: {
+    ...CLAIM_REFUSALS,
+    ...RESULT_REFUSALS,
+    TOO_MANY_DATACENTERS,
+    TOO_MANY_GATES,
+    LOW_FENCE,
+  },
 });

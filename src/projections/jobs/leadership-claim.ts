@@ -13,14 +13,21 @@
 import { z } from 'zod';
 import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
 import type { Decision, ReadonlyTables, RuleContext } from '../state-machine/projection.ts';
-import { claimKey, type ClaimRow, gateLeader, heldClaim, JOB_CLAIMS } from './claim-table.ts';
-import { claim, refuseStaleToken, checkTokenIssued } from './claims.ts';
-import { ADDRESS, JOB } from './job-command.ts';
+import {
+  claimKey,
+  type ClaimRow,
+  gateLeader,
+  heldClaim,
+  JOB_CLAIMS,
+  STRICT_FENCING_SINCE,
+} from './claim-table.ts';
+import { checkTokenIssued, claim, refuseStaleToken } from './claims.ts';
+import { HOLDER_ADDRESS, JOB } from './job-command.ts';
 import { JOBS } from './job-table.ts';
 
 export const LEADERSHIP_CLAIM = JOB.extend({
-  claimer_id: IDENTIFIER,
-  claimer_addr: ADDRESS,
+  claimer_id: IDENTIFIER.describe('The gate that claims leadership of the job.'),
+  claimer_addr: HOLDER_ADDRESS,
   fencing_token: TOKEN.describe(
     'The token of the claimer, if it leads the job. For a job without a leader: its `changed_index`, or the `fence_token` that ended its last leader.',
   ),
@@ -29,7 +36,7 @@ type LeadershipClaim = z.output<typeof LEADERSHIP_CLAIM>;
 
 export function processLeadershipClaim(ctx: RuleContext, request: LeadershipClaim): Decision {
   const leader = heldClaim(ctx.tables, gateLeader(request.job_id), ctx);
-  if (ctx.rules < 3) return acceptNewer(ctx, request, leader);
+  if (ctx.rules < STRICT_FENCING_SINCE) return acceptNewer(ctx, request, leader);
   return (
     checkTokenIssued(ctx, request.fencing_token) ??
     (leader === undefined ? fillVacancy(ctx, request) : confirm(leader, request))

@@ -1,46 +1,60 @@
 /** Commands and folds for job results. Each datacenter reports once, and the last report ends the job. */
 import { z } from 'zod';
-import { IDENTIFIER, TOKEN } from '../state-machine/fields.ts';
-import { refuse, refuseFor, type Refusal, type RefusalReason } from '../state-machine/outcome.ts';
-import type { Decision, Moment, RuleContext, WritableTables } from '../state-machine/projection.ts';
+import { TOKEN } from '../state-machine/fields.ts';
+import { type Refusal, type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
+import type { Decision, FoldsOf, RuleContext } from '../state-machine/projection.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import { gateLeader } from './claim-table.ts';
 import { checkToken } from './claims.ts';
-import { BOUNDED_JSON, COUNT, ERRORS, JOB, jobCommand, withToken } from './job-command.ts';
-import { isEnd, type JobStatus } from './job-states.ts';
-import { changeJob, DATACENTERS_MAX, type JobRow, JOBS } from './job-table.ts';
+import { BOUNDED_JSON, GATE_TOKENS_SINCE, JOB, jobCommand, withToken } from './job-command.ts';
+import { isEnd } from './job-states.ts';
+import {
+  changeJob,
+  DATACENTERS_MAX,
+  DC_ID,
+  ERRORS,
+  JOB_ID,
+  type JobRow,
+  JOBS,
+  TOO_MANY_DATACENTERS,
+} from './job-table.ts';
 import {
   aggregate,
   countedResults,
   DC_RESULTS,
-  DC_STATUSES,
   type DcStatus,
   isTarget,
   resultKey,
+  TARGETS_ONLY_SINCE,
   WORKFLOW_DC_RESULTS,
+  WORKFLOW_ID,
   WORKFLOW_RESULTS_MAX,
   workflowResultKey,
   WORKFLOWS_MAX,
 } from './result-table.ts';
 
+/** The rules version since which the `changed_index` of a result includes the epoch. */
+const RESULT_EPOCH_SINCE = 3;
+
 const REPORTER_TOKEN =
   'The token of the manager of the datacenter, or of the gate that leads the job. The report is refused if its holder was replaced.';
 
-const RESULT = JOB.extend({
-  dc_id: IDENTIFIER,
-  status: z.enum(DC_STATUSES),
-  total_completed: COUNT,
-  total_failed: COUNT,
-  rate_milli: COUNT,
-  elapsed_ms: COUNT,
+const COLUMN = DC_RESULTS.schema.shape;
+const DC_END = DC_RESULTS.schema.pick({ job_id: true, dc_id: true, status: true });
+
+const RESULT = DC_END.extend({
+  total_completed: COLUMN.total_completed.default(0),
+  total_failed: COLUMN.total_failed.default(0),
+  rate_milli: COLUMN.rate_milli.default(0),
+  elapsed_ms: COLUMN.elapsed_ms.default(0),
   errors: ERRORS.default([]),
   token: TOKEN.nullable().default(null).describe(REPORTER_TOKEN),
 });
 type Result = z.output<typeof RESULT>;
 
-const WORKFLOW = JOB.extend({
-  dc_id: IDENTIFIER,
-  workflow_id: IDENTIFIER,
-  result: BOUNDED_JSON,
+const WORKFLOW_KEY = JOB.extend({ dc_id: DC_ID, workflow_id: WORKFLOW_ID });
+const WORKFLOW = WORKFLOW_KEY.extend({
+  result: BOUNDED_JSON.describe('The result of the workflow in the datacenter.'),
 });
 type WorkflowResult = z.output<typeof WORKFLOW> & Reporter;
 
@@ -50,28 +64,34 @@ interface Reporter {
   readonly token?: number | null;
 }
 
-/** The fold reads the report from the command. */
-interface ResultSet {
-  readonly type: 'dc_result_set';
-  readonly job_id: string;
-  readonly dc_id: string;
-  readonly status: DcStatus;
-}
+/** The folds read the reports from the command. */
+export const RESULT_FACTS = {
+  dc_result_set: fact('A datacenter reported the end of a job.', DC_END.shape),
+  workflow_dc_result_set: fact('A datacenter reported a workflow result.', WORKFLOW_KEY.shape),
+  job_ended: fact('A job ended because all its target datacenters have reported.', {
+    job_id: JOB_ID,
+    status: COLUMN.status.describe('The final status of the job.'),
+  }),
+};
+type ResultFacts = FactOf<typeof RESULT_FACTS>;
 
-interface WorkflowResultSet {
-  readonly type: 'workflow_dc_result_set';
-  readonly job_id: string;
-  readonly dc_id: string;
-  readonly workflow_id: string;
-}
-
-interface JobEnded {
-  readonly type: 'job_ended';
-  readonly job_id: string;
-  readonly status: JobStatus;
-}
-
-export type ResultFacts = ResultSet | WorkflowResultSet | JobEnded;
+export const RESULT_REFUSALS = {
+  noTarget: {
+    code: 'conflict',
+    detail: 'the datacenter is no target of the job',
+    remedy: 'check dc_id against the target_dcs of the job, or add it with add_target_dc',
+  },
+  reported: {
+    code: 'exists',
+    detail: '%s already reported %s',
+    remedy: 'the first result stays, so submit a new job to run it again',
+  },
+  tooManyWorkflows: {
+    code: 'conflict',
+    detail: 'the job has too many workflows',
+    remedy: 'split the job, or delete jobs that are over',
+  },
+} as const satisfies Record<string, RefusalReason>;
 
 function report(ctx: RuleContext, result: Result): Decision {
   const { job_id, dc_id, status } = result;
@@ -83,21 +103,15 @@ function report(ctx: RuleContext, result: Result): Decision {
   return undefined;
 }
 
-export const NO_TARGET = {
-  code: 'conflict',
-  detail: 'the datacenter is no target of the job',
-  remedy: 'check dc_id against the target_dcs of the job, or add it with add_target_dc',
-} as const satisfies RefusalReason;
-
 /** Rejects a report from a datacenter that is no target. Rules version 2 accepts it. */
 function checkTarget(
   { tables, rules }: RuleContext,
   { job_id, dc_id }: Reporter,
 ): Refusal | undefined {
   const { target_dcs } = tables.of(JOBS).get(job_id) as JobRow;
-  return rules < 3 || isTarget(target_dcs, dc_id)
+  return rules < TARGETS_ONLY_SINCE || isTarget(target_dcs, dc_id)
     ? undefined
-    : refuseFor(NO_TARGET, { target_dcs });
+    : refuseFor(RESULT_REFUSALS.noTarget, { target_dcs });
 }
 
 /** Rejects a second report from a datacenter, and a report that would exceed `DATACENTERS_MAX`. */
@@ -105,9 +119,9 @@ function checkFirstReport({ tables }: RuleContext, result: Result): Refusal | un
   const results = tables.of(DC_RESULTS);
   const row = results.get(resultKey(result));
   if (row !== undefined)
-    return refuse('exists', `${row.dc_id} already reported ${row.status}`, { status: row.status });
+    return refuseFor(RESULT_REFUSALS.reported, { status: row.status }, row.dc_id, row.status);
   if (results.count('job', result.job_id) < DATACENTERS_MAX) return undefined;
-  return refuse('conflict', 'the job has too many datacenters', { limit: DATACENTERS_MAX });
+  return refuseFor(TOO_MANY_DATACENTERS, { limit: DATACENTERS_MAX });
 }
 
 /**
@@ -122,7 +136,7 @@ function checkReporterToken(
 }
 
 function isOfLeader(ctx: RuleContext, job_id: string, token: number): boolean {
-  return ctx.rules >= 3 && checkToken(ctx, gateLeader(job_id), token) === undefined;
+  return ctx.rules >= GATE_TOKENS_SINCE && checkToken(ctx, gateLeader(job_id), token) === undefined;
 }
 
 /** Ends the job if all its target datacenters have reported. */
@@ -165,7 +179,7 @@ function checkCapacity({ tables }: RuleContext, result: WorkflowResult): Refusal
   const results = tables.of(WORKFLOW_DC_RESULTS);
   if (results.has(workflowResultKey(result))) return undefined;
   if (results.count('place', resultKey(result)) >= WORKFLOWS_MAX)
-    return refuse('conflict', 'the job has too many workflows', { limit: WORKFLOWS_MAX });
+    return refuseFor(RESULT_REFUSALS.tooManyWorkflows, { limit: WORKFLOWS_MAX });
   if (results.size < WORKFLOW_RESULTS_MAX) return undefined;
   return refuse('backpressure', 'too many results are kept', { limit: WORKFLOW_RESULTS_MAX });
 }
@@ -191,23 +205,19 @@ export const RESULT_COMMANDS = {
   },
 };
 
-export const RESULT_FOLDS = {
-  dc_result_set: (tables: WritableTables, { job_id }: ResultSet, moment: Moment): void => {
+export const RESULT_FOLDS: FoldsOf<ResultFacts> = {
+  dc_result_set: (tables, { job_id }, moment) => {
     // The report is the command data of this entry.
     const { token: _token, ...result } = moment.data as Result;
-    const changed_index = moment.rules < 3 ? moment.index : moment.token;
+    const changed_index = moment.rules < RESULT_EPOCH_SINCE ? moment.index : moment.token;
     tables.of(DC_RESULTS).put({ ...result, reported_at: moment.at, changed_index });
     changeJob(tables, job_id, { columns: {}, moment });
   },
-  workflow_dc_result_set: (
-    tables: WritableTables,
-    { job_id }: WorkflowResultSet,
-    moment: Moment,
-  ): void => {
+  workflow_dc_result_set: (tables, { job_id }, moment) => {
     const { token: _token, ...result } = moment.data as WorkflowResult;
     tables.of(WORKFLOW_DC_RESULTS).put({ ...result, changed_index: moment.token });
     changeJob(tables, job_id, { columns: {}, moment });
   },
-  job_ended: (tables: WritableTables, { job_id, status }: JobEnded, moment: Moment): void =>
+  job_ended: (tables, { job_id, status }, moment) =>
     changeJob(tables, job_id, { columns: { status }, moment }),
 };

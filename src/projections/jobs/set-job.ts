@@ -1,23 +1,19 @@
 /** The schema, checks and row update of `set_job`. Omitted fields keep their values. */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/fields.ts';
-import { refuse, type Refusal } from '../state-machine/outcome.ts';
+import { type Refusal, refuse } from '../state-machine/outcome.ts';
 import type { Moment } from '../state-machine/projection.ts';
-import { BOUNDED_JSON, ERRORS, checkJobState, JOB } from './job-command.ts';
-import { isEnd, isForward, JOB_STATUSES } from './job-states.ts';
-import { DATACENTERS_MAX, type JobRow } from './job-table.ts';
+import { checkJobState, JOB, SUBMISSION } from './job-command.ts';
+import { isEnd, isForward } from './job-states.ts';
+import { ERRORS, JOB_COLUMN, type JobRow, TOTALS } from './job-table.ts';
 
-export const DATACENTERS = z.array(IDENTIFIER).max(DATACENTERS_MAX);
-const COUNT = z.int().min(0).optional();
+export const DATACENTERS = JOB_COLUMN.target_dcs.unwrap();
 
 export const SET_JOB = JOB.extend({
-  status: z.enum(JOB_STATUSES).optional(),
-  total_completed: COUNT,
-  total_failed: COUNT,
-  rate_milli: COUNT,
+  status: JOB_COLUMN.status.optional(),
+  ...TOTALS.partial().shape,
   errors: ERRORS.optional(),
   target_dcs: DATACENTERS.optional(),
-  submission: BOUNDED_JSON.optional(),
+  submission: SUBMISSION.optional(),
 });
 export type SetJob = z.output<typeof SET_JOB> & { readonly token?: number | null };
 

@@ -1,5 +1,7 @@
 /** Queries that merge the measurement windows of all nodes into steps of equal length. */
+import { z } from 'zod';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
+import { COUNT, timeWhen } from '../state-machine/fields.ts';
 import { STATS_WINDOWS, type StatsWindowRow } from './stats.ts';
 
 export interface StatsRange {
@@ -10,18 +12,20 @@ export interface StatsRange {
   readonly step_ms: number;
 }
 
-export interface StatsStep {
-  readonly at: number;
-  readonly count: number;
-  /** Measurements per second. */
-  readonly rate: number;
-  readonly min: number;
-  readonly max: number;
-  readonly mean: number;
-  readonly p50: number;
-  readonly p95: number;
-  readonly p99: number;
-}
+export const StatsStep = z
+  .object({
+    at: timeWhen('the step starts'),
+    count: COUNT.describe('The number of measurements.'),
+    rate: z.number().describe('Measurements per second.'),
+    min: STATS_WINDOWS.schema.shape.min,
+    max: STATS_WINDOWS.schema.shape.max,
+    mean: z.number().describe('The mean.'),
+    p50: z.number().describe('The median, within 1 %.'),
+    p95: z.number().describe('The 95th percentile, within 1 %.'),
+    p99: z.number().describe('The 99th percentile, within 1 %.'),
+  })
+  .meta({ id: 'StatsStep', description: 'The measurements of all nodes in one step.' });
+export type StatsStep = Readonly<z.output<typeof StatsStep>>;
 
 /** The maximum number of windows that one query merges. Merging more would block the event loop for too long. */
 export const MERGED_MAX = 2000;

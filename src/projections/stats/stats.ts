@@ -6,7 +6,7 @@
  * merged by adding counts. The format is also readable in the log.
  */
 import { z } from 'zod';
-import { IDENTIFIER } from '../state-machine/fields.ts';
+import { IDENTIFIER, INDEX } from '../state-machine/fields.ts';
 import {
   command,
   type Decision,
@@ -16,6 +16,9 @@ import {
   type WritableTables,
 } from '../state-machine/projection.ts';
 import type { TableDefinition } from '../tables/table.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
+import { JOB_ID } from '../jobs/job-table.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
 
 /** The maximum number of windows. Older windows are evicted but remain in the log. */
 export const WINDOWS_MAX = 20_000;
@@ -31,13 +34,17 @@ const VALUE = z.object({
   count: z.int().min(1).describe('The number of measurements with this value.'),
 });
 
+const MEASURED = {
+  count: z.int().min(1).describe('The number of measurements.'),
+  sum: z.number().describe('The sum of the measured values.'),
+  min: z.number().describe('The smallest measured value.'),
+  max: z.number().describe('The largest measured value.'),
+};
+
 const WINDOW = z
   .object({
-    job_id: IDENTIFIER,
-    count: z.int().min(1).describe('The number of measurements.'),
-    sum: z.number().describe('The sum of the measured values.'),
-    min: z.number().describe('The smallest measured value.'),
-    max: z.number().describe('The largest measured value.'),
+    job_id: JOB_ID,
+    ...MEASURED,
     values: z.array(VALUE).max(VALUES_MAX).describe('The distribution, for percentiles.'),
   })
   .refine(({ min, max }) => min <= max, {
@@ -46,7 +53,7 @@ const WINDOW = z
   });
 
 const FLUSH = z.object({
-  node_id: IDENTIFIER,
+  node_id: IDENTIFIER.describe('The node that took the measurements.'),
   boot: IDENTIFIER.describe(
     'The id of this run of the node. With a new id, `sequence` may start again.',
   ),
@@ -68,56 +75,45 @@ const FLUSH = z.object({
 });
 type Flush = z.output<typeof FLUSH>;
 
-export interface StatsWindowRow extends Omit<z.output<typeof WINDOW>, 'values'> {
-  /** `[value, count, value, count, …]` as JSON text, which takes a tenth of the memory of the parsed form. */
-  readonly values: string;
-  readonly node_id: string;
-  readonly at: number;
-  readonly duration_ms: number;
-  readonly changed_index: number;
-}
-
-export const STATS_WINDOWS: TableDefinition<StatsWindowRow> = {
+export const STATS_WINDOWS = defineTable({
   name: 'stats_windows',
   key: (row) => `${row.job_id}/${row.changed_index}`,
-  columns: [
-    'job_id',
-    'node_id',
-    'at',
-    'duration_ms',
-    'count',
-    'sum',
-    'min',
-    'max',
-    'values',
-    'changed_index',
-  ],
+  columns: {
+    job_id: JOB_ID,
+    node_id: FLUSH.shape.node_id,
+    at: FLUSH.shape.at,
+    duration_ms: FLUSH.shape.duration_ms,
+    ...MEASURED,
+    // The text takes a tenth of the memory of the parsed form.
+    values: z.string().describe('The distribution as JSON text: `[value, count, value, count]`.'),
+    changed_index: INDEX.describe('The entry that added the window.'),
+  },
   since: 2,
   indexes: { by_job: ['job_id', 'at'], by_age: ['changed_index'] },
   heavy: { columns: ['values'], isEnded: () => true },
-};
+});
+export type StatsWindowRow = RowOf<typeof STATS_WINDOWS>;
 
-interface SourceRow {
-  readonly node_id: string;
-  readonly boot: string;
-  readonly sequence: number;
-  readonly changed_index: number;
-}
-
-export const STATS_SOURCES: TableDefinition<SourceRow> = {
+export const STATS_SOURCES = defineTable({
   name: 'stats_sources',
   // The key includes the boot id, because a flush from the previous run can arrive after a restart.
   key: (row) => `${row.node_id}/${row.boot}`,
-  columns: ['node_id', 'boot', 'sequence', 'changed_index'],
+  columns: {
+    node_id: FLUSH.shape.node_id,
+    boot: FLUSH.shape.boot,
+    sequence: FLUSH.shape.sequence,
+    changed_index: INDEX.describe('The entry of the last flush.'),
+  },
   since: 2,
   indexes: { by_age: ['changed_index'] },
-};
+});
 
-/** The fold reads the windows from the command. */
-interface Flushed {
-  readonly type: 'stats_window_flushed';
-  readonly node_id: string;
-}
+const FACTS = {
+  stats_window_flushed: fact('A node added the measurements in the command.', {
+    node_id: FLUSH.shape.node_id,
+  }),
+};
+type Flushed = FactOf<typeof FACTS>;
 
 function flush(ctx: RuleContext, { node_id, boot, sequence }: Flush): Decision {
   const last = ctx.tables.of(STATS_SOURCES).get(`${node_id}/${boot}`);
@@ -161,5 +157,6 @@ export const stats = projection<Flushed>({
       decide: flush,
     }),
   },
+  facts: FACTS,
   folds: { stats_window_flushed: keep },
 });

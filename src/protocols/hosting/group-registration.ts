@@ -14,7 +14,12 @@
 import type { Log } from '../../log/log.ts';
 import { type Member, membersById, pickMembers } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { GATE_JOBS_MAX, type GateJob, unnotedJobs } from '../../projections/groups/gate-jobs.ts';
+import {
+  GATE_JOBS_MAX,
+  GATE_JOBS_SINCE,
+  type GateJob,
+  unnotedJobs,
+} from '../../projections/groups/gate-jobs.ts';
 import { type GroupMember, GROUPS, liveGroup } from '../../projections/groups/group-table.ts';
 import { sealOf } from '../../projections/groups/seal.ts';
 import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
@@ -22,10 +27,12 @@ import {
   isNewSummary,
   jobCounts,
   SUMMARIES_MAX,
+  SUMMARIES_SINCE,
   type SummaryRow,
 } from '../../projections/groups/summaries.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import type { Group } from '../group/group.ts';
+import { SEALED_LOGS_SINCE } from '../../projections/groups/sealed-logs.ts';
 import { termAt } from './sealed-copy.ts';
 
 /** The number of groups founded per round. Each applied `found_group` triggers another round. */
@@ -90,13 +97,15 @@ export class GroupRegistration {
 
   #unnotedJobs({ id: { id }, machine }: Group): readonly GateJob[] {
     const isGate = liveGroup(this.#tables, id)?.kind === 'gate';
-    return isGate && rulesInForce(this.#tables) >= 3
+    return isGate && rulesInForce(this.#tables) >= GATE_JOBS_SINCE
       ? unnotedJobs(this.#tables, id, machine.tables)
       : [];
   }
 
   #hasNewSummary(group: Group): boolean {
-    return rulesInForce(this.#tables) >= 2 && isNewSummary(this.#tables, summaryOf(group));
+    return (
+      rulesInForce(this.#tables) >= SUMMARIES_SINCE && isNewSummary(this.#tables, summaryOf(group))
+    );
   }
 
   /** Stops proposing, and stops waiting for proposals in flight. */
@@ -141,7 +150,7 @@ export class GroupRegistration {
     const root = await group.history.digestAt(index);
     const sealed = { group: id, incarnation, index, root };
     const rules = Math.max(rulesInForce(this.#tables), rulesInForce(group.machine.tables));
-    await (rules < 2
+    await (rules < SEALED_LOGS_SINCE
       ? this.#propose('job_sealed', sealed)
       : this.#proposeRetainedSeal(group, sealed));
   }
