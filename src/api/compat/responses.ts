@@ -92,7 +92,7 @@ export const LegacyClaimBatchResponse = z.union([
 
 export const COUNTS = {
   pending: COUNT.describe('Items that wait for a worker, for a time or for other items.'),
-  claimed: COUNT.describe('Items that are claimed and have not started.'),
+  claimed: COUNT.describe('Held items whose holder has not called `start`.'),
   running: COUNT.describe('Items in progress.'),
   completed: COUNT.describe('Items that completed.'),
   failed: COUNT.describe('Items that failed for good.'),

@@ -68,7 +68,7 @@ export const LOCK_WAITERS = defineTable({
   key: waiterKey,
   indexes: { by_arrival: ['name', 'joined_index'], by_deadline: ['deadline_at'] },
   counters: { by_lock: (row) => row.name },
-  heavy: countedColumns<LockWaiter>('name', 'owner'),
+  heavy: countedColumns('name', 'owner'),
 });
 
 export type LockWaiterRow = RowOf<typeof LOCK_WAITERS>;

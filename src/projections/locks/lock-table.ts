@@ -38,7 +38,7 @@ export const LOCKS = defineTable({
     // The earliest time at which a row can change state. A new term may extend a lease slightly beyond it.
     by_end: { rising: (row) => row.blocked_until ?? row.deadline_at },
   },
-  heavy: countedColumns<{ name: string; owner: string }>('name', 'owner'),
+  heavy: countedColumns('name', 'owner'),
 });
 
 export type LockRow = RowOf<typeof LOCKS>;

@@ -40,50 +40,47 @@ const WORKER = z.object({
   capabilities: z.array(z.string()).describe('Labels that items of work can require.'),
 });
 
-const COLUMNS = {
-  node_id: NODE_ID,
-  roles: z
-    .array(IDENTIFIER)
-    .max(LIST_MAX)
-    .describe('The roles of the node. Its operator chooses the names.')
-    .readonly(),
-  gpu_model: GPU_MODEL.nullable().describe('The model of its GPUs; null: it has none.'),
-  gpu_count: COUNT.describe('The number of its GPUs.'),
-  cpu_milli: COUNT.describe('Its CPUs, in thousandths.'),
-  memory_mib: COUNT.describe('Its memory in MiB.'),
-  datacenter: IDENTIFIER.nullable().describe('The location.'),
-  addresses: z.array(TEXT).max(LIST_MAX).describe('Its addresses, best first.').readonly(),
-  version: TEXT.nullable().describe('Its version of Quorate.'),
-  worker: WORKER.readonly()
-    .nullable()
-    .describe('The work that it claims; null: it runs no worker.'),
-  reports: z.boolean().describe('It sends heartbeats. If they stop, the node counts as dead.'),
-  state: z
-    .enum(NODE_STATES)
-    .describe('The state in the log. `suspect`: it did not answer and may be dead.'),
-  incarnation: COUNT.describe('Rises when the node refutes a false report about it.'),
-  is_drained: z.boolean().describe('It gets no new work.'),
-  level: z
-    .enum(NODE_LEVELS)
-    .describe('Its load and health. Unless `normal`, it gets items last, and no jobs.'),
-  registered_index: INDEX.describe('The entry that first registered it.'),
-  state_since: timeWhen('its state last changed'),
-  died_at: TIME.nullable().describe('When it was last found dead; null: never.'),
-  entry_index: INDEX.describe('The entry that changed it last.'),
-  changed_index: CHANGED_INDEX,
-  benched_until: TIME.nullable().describe(
-    'It failed items that others completed, and gets no work until then; null: it is not benched.',
-  ),
-  slowed_until: TIME.nullable().describe(
-    'It fails item after item, and gets the next one no sooner; null: it does not have to wait.',
-  ),
-};
-export type NodeRow = RowOf<{ schema: z.ZodObject<typeof COLUMNS> }>;
-
 export const NODES = defineTable({
   name: 'nodes',
   key: (row) => row.node_id,
-  columns: COLUMNS,
+  columns: {
+    node_id: NODE_ID,
+    roles: z
+      .array(IDENTIFIER)
+      .max(LIST_MAX)
+      .describe('The roles of the node. Its operator chooses the names.')
+      .readonly(),
+    gpu_model: GPU_MODEL.nullable().describe('The model of its GPUs; null: it has none.'),
+    gpu_count: COUNT.describe('The number of its GPUs.'),
+    cpu_milli: COUNT.describe('Its CPUs, in thousandths.'),
+    memory_mib: COUNT.describe('Its memory in MiB.'),
+    datacenter: IDENTIFIER.nullable().describe('The location.'),
+    addresses: z.array(TEXT).max(LIST_MAX).describe('Its addresses, best first.').readonly(),
+    version: TEXT.nullable().describe('Its version of Quorate.'),
+    worker: WORKER.readonly()
+      .nullable()
+      .describe('The work that it claims; null: it runs no worker.'),
+    reports: z.boolean().describe('It sends heartbeats. If they stop, the node counts as dead.'),
+    state: z
+      .enum(NODE_STATES)
+      .describe('The state in the log. `suspect`: it did not answer and may be dead.'),
+    incarnation: COUNT.describe('Rises when the node refutes a false report about it.'),
+    is_drained: z.boolean().describe('It gets no new work.'),
+    level: z
+      .enum(NODE_LEVELS)
+      .describe('Its load and health. Unless `normal`, it gets items last, and no jobs.'),
+    registered_index: INDEX.describe('The entry that first registered it.'),
+    state_since: timeWhen('its state last changed'),
+    died_at: TIME.nullable().describe('When it was last found dead; null: never.'),
+    entry_index: INDEX.describe('The entry that changed it last.'),
+    changed_index: CHANGED_INDEX,
+    benched_until: TIME.nullable().describe(
+      'It failed items that others completed, and gets no work until then; null: it is not benched.',
+    ),
+    slowed_until: TIME.nullable().describe(
+      'It fails item after item, and gets the next one no sooner; null: it does not have to wait.',
+    ),
+  },
   since: NODES_SINCE,
   later: {
     benched_until: { since: BARS_SINCE, before: null },
@@ -102,9 +99,9 @@ export const NODES = defineTable({
   counters: {
     state: (row) => row.state,
     level: (row) => (row.state === 'alive' ? row.level : undefined),
-    service: serviceOf,
+    service: (row): string | undefined => serviceOf(row),
   },
-  heavy: countedColumns<NodeRow>(
+  heavy: countedColumns(
     'node_id',
     'roles',
     'gpu_model',
@@ -114,6 +111,7 @@ export const NODES = defineTable({
     'worker',
   ),
 });
+export type NodeRow = RowOf<typeof NODES>;
 
 /** The role under which a machine registers if it gets no gossip key. Its heartbeats decide in every mode. */
 export const NO_GOSSIP_ROLE = 'no-gossip';

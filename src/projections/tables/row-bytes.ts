@@ -185,8 +185,8 @@ function valueIn(row: unknown, name: string): unknown {
 /**
  * Declares columns whose length callers choose. They count against the node's memory limit until their row is deleted.
  */
-export function countedColumns<Row>(
-  ...columns: readonly (keyof Row & string)[]
-): HeavyColumns<Row> {
+export function countedColumns<const Column extends string>(
+  ...columns: Column[]
+): { readonly columns: readonly Column[]; readonly isEnded: () => boolean } {
   return { columns, isEnded: () => false };
 }

@@ -74,7 +74,7 @@ export const OUTBOX = defineTable({
     at: TIME.describe('The wall-clock time of that entry.'),
   },
   since: 2,
-  heavy: countedColumns<{ id: string; event: WebhookEvent }>('id', 'event'),
+  heavy: countedColumns('id', 'event'),
 });
 export type OutboxRow = RowOf<typeof OUTBOX>;
 

@@ -1,5 +1,6 @@
 /** Sends every endpoint and every command with the token of a machine, over each transport. */
 import { expect, test } from 'vitest';
+import { isMachineFact } from '../../../src/api/access/machine-rights.ts';
 import { ENDPOINTS } from '../../../src/api/server/endpoints.ts';
 import { MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 import { ONE, responsesTo, startMachineNode } from './machine-node.ts';
@@ -93,4 +94,19 @@ test('a machine proposes only the listed commands, alone, in a batch or on the w
   const streamed = await responsesTo(await listen(), proposals);
   for (const responses of [alone, batched, streamed])
     expect(openAmong(TYPES, responses)).toEqual(OPEN_COMMANDS);
+});
+
+test('a machine sees only the facts that concern itself', () => {
+  const types = MAIN_PROJECTIONS.flatMap(({ folds }) => Object.keys(folds));
+  expect(types.filter((type) => isMachineFact({ type })).toSorted()).toEqual([
+    'client_session_opened',
+    'node_registered',
+    'work_cancelled',
+    'work_claimed',
+    'work_completed',
+    'work_extended',
+    'work_failed',
+    'work_released',
+    'work_started',
+  ]);
 });
