@@ -3,19 +3,21 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../src/client/client.ts';
 import { digestOf, offlineDigest } from './support/processes/digest.ts';
+import { startNode } from './support/processes/fixtures.ts';
 import { temporaryFolder } from './support/folder.ts';
-import { NodeProcess } from './support/processes/node-process.ts';
 
 test('a killed node starts again with everything it acknowledged, and its log replays to the same state', async () => {
   const directory = join(await temporaryFolder(), 'data');
-  const node = await NodeProcess.start({ directory });
+  // The test must pass on a disk that is nearly full.
+  const settings = { DISK_THROTTLE: '0.999', DISK_REJECT: '1' };
+  const node = await startNode({ directory, settings });
   const work_id = 'w1';
   const { work } = connect(node.url);
   await work.add({ work_id });
   const [claimed] = await work.claim({ node_id: 'gpu-7', lease_seconds: 3_600 });
   await node.kill();
 
-  const again = await NodeProcess.start({ directory });
+  const again = await startNode({ directory, settings });
   const { work: after } = connect(again.url);
   expect(await after.get(work_id)).toMatchObject({ status: 'claimed' });
   await after.complete(claimed!);

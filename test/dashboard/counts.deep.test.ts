@@ -4,13 +4,13 @@ import { expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { until } from '../support/condition.ts';
 import { temporaryFolder } from '../support/folder.ts';
-import { NodeProcess } from '../support/processes/node-process.ts';
+import { startNode } from '../support/processes/fixtures.ts';
 import { browser, photograph, settle, show, visit, wrongWith } from './browser.ts';
 
 type Client = ReturnType<typeof connect>;
 
 async function start(settings: Record<string, string> = {}) {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder(), settings });
+  const { url } = await startNode({ directory: await temporaryFolder(), settings });
   return { client: connect(url), open: async () => visit(await browser(), url) };
 }
 

@@ -6,10 +6,9 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { ClusterProcesses } from '../support/processes/cluster-processes.ts';
+import { startCluster, startNode } from '../support/processes/fixtures.ts';
 import { until } from '../support/condition.ts';
 import { temporaryFolder } from '../support/folder.ts';
-import { NodeProcess } from '../support/processes/node-process.ts';
 import { browser, expectAllWell, photograph, show, visit, wrongWith } from './browser.ts';
 import { startSubPathProxy } from './sub-path-proxy.ts';
 
@@ -61,7 +60,7 @@ async function measure(url: string, job_id: string): Promise<void> {
 }
 
 test('an empty node offers a sample, and its work moves while one looks on', async () => {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const { url } = await startNode({ directory: await temporaryFolder() });
   const seen = await visit(await browser(), url);
   const { page, faults } = seen;
   await expectAllWell(seen, 'empty', VIEWS, 1);
@@ -77,7 +76,7 @@ test('an empty node offers a sample, and its work moves while one looks on', asy
 
 test('every row can be reached, text of users stays text, and items can be cancelled and retried', async () => {
   const settings = { WEBHOOK_KEY: 'ab'.repeat(32), WEBHOOK_ALLOW: '127.0.0.1' };
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder(), settings });
+  const { url } = await startNode({ directory: await temporaryFolder(), settings });
   await connect(url).training.configure('hex8_2p', {});
   const secret = `whsec_${Buffer.alloc(32, 7).toString('base64')}`;
   await connect(url).webhooks.put('alerts', { url: `${url}/no-receiver`, secret });
@@ -141,7 +140,7 @@ test('every row can be reached, text of users stays text, and items can be cance
 });
 
 test('the percentiles of a job are plotted, merged over its nodes', async () => {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const { url } = await startNode({ directory: await temporaryFolder() });
   const { page, faults } = await visit(await browser(), url);
   await show(page, 'measurements');
   await page.getByRole('textbox', { name: 'Job' }).fill('load');
@@ -169,7 +168,7 @@ test('the percentiles of a job are plotted, merged over its nodes', async () => 
 });
 
 test('an item that does not exist is not shown with the fields of the one before', async () => {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const { url } = await startNode({ directory: await temporaryFolder() });
   await connect(url).work.add({ work_id: 'w1' });
   const { page } = await visit(await browser(), url);
   await show(page, 'work/w1');
@@ -179,7 +178,7 @@ test('an item that does not exist is not shown with the fields of the one before
 });
 
 test('the log of a node that is cut off shows the reason, and the entries that the node has', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b');
+  const cluster = await startCluster(['a', 'b']);
   const work_id = await cluster.write('a');
   const { page } = await visit(await browser(), cluster.node('a').url);
   await show(page, 'log');
@@ -195,7 +194,7 @@ test('the log of a node that is cut off shows the reason, and the entries that t
 });
 
 test('the page has less than 200 KB when it is compressed', async () => {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const { url } = await startNode({ directory: await temporaryFolder() });
   let bytes = 0;
   for (const path of ['/', '/page/app.js', '/page/app.css']) {
     const answer = await fetch(`${url}${path}`);
@@ -235,7 +234,7 @@ test('below a sub-path of a proxy, a node with tokens asks for one, and offers w
     token: `token-of-the-${role}`,
   }));
   await writeFile(tokens, JSON.stringify(entries));
-  const { url } = await NodeProcess.start({
+  const { url } = await startNode({
     directory: join(directory, 'data'),
     settings: { AUTH_TOKENS_FILE: tokens },
   });

@@ -7,10 +7,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { until } from '../support/condition.ts';
 import { temporaryFolder } from '../support/folder.ts';
-import { NodeProcess } from '../support/processes/node-process.ts';
+import { startNode } from '../support/processes/fixtures.ts';
+import { PROGRAM } from '../support/processes/quorate-command.ts';
 import { browser, photograph, settle, show, visit, wrongWith } from './browser.ts';
 
-const MAIN = join(import.meta.dirname, '../../dist/cli/main.js');
 const TRACEBACK =
   'Traceback (most recent call last):\n  File "a.py", line 1\n    run()\nValueError: no <b>model</b>';
 
@@ -20,7 +20,7 @@ interface Written {
 }
 
 async function started() {
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder() });
+  const { url } = await startNode({ directory: await temporaryFolder() });
   const quorate = connect(url);
   const post = (path: string, body: object = {}): Promise<Written> =>
     quorate.request({ method: 'POST', path, body });
@@ -51,7 +51,7 @@ function startWorker(url: string, folder: string): void {
     '-c',
     script,
   ];
-  const worker = spawn(process.execPath, [MAIN, ...words], { stdio: 'ignore' });
+  const worker = spawn(process.execPath, [PROGRAM, ...words], { stdio: 'ignore' });
   onTestFinished(() => void worker.kill('SIGKILL'));
 }
 

@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { until } from '../support/condition.ts';
 import { temporaryFolder } from '../support/folder.ts';
-import { NodeProcess } from '../support/processes/node-process.ts';
+import { startNode } from '../support/processes/fixtures.ts';
 import { browser, settle, show, visit } from './browser.ts';
 
 const ERROR = 'ValueError: <b>`bad`</b> \u202e';
 
 async function startTroubledFleet(): Promise<string> {
   const settings = { P2P_HEARTBEAT_INTERVAL: '500ms', PEER_TIMEOUT: '2s' };
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder(), settings });
+  const { url } = await startNode({ directory: await temporaryFolder(), settings });
   const client = connect(url);
   for (const node_id of ['gpu-1', 'gpu-2'])
     await client.nodes.register({ node_id, gpu_model: 'H100', gpu_count: 2, worker: {} });

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../support/folder.ts';
-import { NodeProcess } from '../support/processes/node-process.ts';
+import { startNode } from '../support/processes/fixtures.ts';
+import { programIn } from '../support/processes/quorate-command.ts';
 
 const PROJECT = join(import.meta.dirname, '..', '..');
 const execute = promisify(execFile);
@@ -73,8 +74,8 @@ test.each([
   const { stdout: help } = await execute(command, ['--help']);
   expect(help).toContain('worker');
 
-  const project = join(folder, 'node_modules', 'quorate');
-  const node = await NodeProcess.start({ directory: join(folder, 'data'), project });
+  const program = programIn(join(folder, 'node_modules', 'quorate'));
+  const node = await startNode({ directory: join(folder, 'data'), program });
   await writeFile(join(folder, 'program.ts'), PROGRAM);
   await writeFile(join(folder, 'tsconfig.json'), JSON.stringify(TYPES));
   await execute(join(PROJECT, 'node_modules', '.bin', 'tsc'), ['-p', folder]);

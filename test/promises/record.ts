@@ -7,13 +7,16 @@
  *
  * Everything is asked twice, of two new nodes: where the answers differ, only the type is recorded.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { freePorts } from '../support/processes/free-ports.ts';
+import { NodeProcess } from '../support/processes/node-process.ts';
+import { ClusterProcesses } from '../support/processes/cluster-processes.ts';
+import { programIn } from '../support/processes/quorate-command.ts';
 import { apiShape, metricNames } from './api-shape.ts';
 import { commandAnswers, damagedCopy, type Places, type Run, settingsOf } from './commands.ts';
 import { answersOf, framesOf } from './conversation.ts';
@@ -22,11 +25,11 @@ import { ALONE, CLUSTER, type Recording, storeOf, writeRecording } from './relea
 import { releasedBuild } from '../support/releases/released-build.ts';
 import { contentsAt, writeContents } from './stored-contents.ts';
 
-const MAIN = join(await releasedBuild(), 'dist', 'cli', 'main.js');
+const program = programIn(await releasedBuild());
 const folder = await mkdtemp(join(tmpdir(), 'quorate-record-'));
 
 const run: Run = async (words, env = {}) => {
-  const child = spawn(process.execPath, [MAIN, ...words], {
+  const child = spawn(process.execPath, [program, ...words], {
     env: { PATH: process.env['PATH'], ...env },
     stdio: ['ignore', 'pipe', 'ignore'],
   });
@@ -34,44 +37,30 @@ const run: Run = async (words, env = {}) => {
   return { exit: Number(exit), out };
 };
 
-interface Running {
-  readonly url: string;
-  stop(): Promise<void>;
-}
-
-async function start(directory: string, ...words: readonly string[]): Promise<Running> {
-  const flags = ['--data-dir', directory, '--p2p-port', '0', '--cluster-id', 'fleet-a', ...words];
-  const child = spawn(process.execPath, [MAIN, 'start', ...flags], {
-    env: { PATH: process.env['PATH'] },
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
+const OPTIONS = {
+  program,
   // A recording that fails leaves no node behind.
-  process.once('exit', () => child.kill('SIGKILL'));
-  const url = await urlOf(child);
-  const stop = async (): Promise<void> => {
-    child.kill('SIGTERM');
-    await once(child, 'close');
-  };
-  return { url, stop };
-}
+  onLaunch: (node: NodeProcess) => void process.once('exit', () => node.signal('SIGKILL')),
+};
 
-function urlOf(child: ChildProcess): Promise<string> {
-  let printed = '';
-  return new Promise((resolve, reject) => {
-    child.once('close', () => reject(new Error(`the node ended: ${printed}`)));
-    child.stdout?.on('data', (data: Buffer) => {
-      printed += data.toString();
-      const url = /"url":"([^"]+)","msg":"listening"/.exec(printed)?.[1];
-      if (url !== undefined) resolve(url);
-    });
-  });
+async function start(directory: string): Promise<NodeProcess> {
+  const args = [
+    '--data-dir',
+    directory,
+    '--p2p-port=0',
+    '--cluster-id=fleet-a',
+    '--node-id=node-1',
+  ];
+  const node = new NodeProcess({ ...OPTIONS, directory, args });
+  await node.start();
+  return node;
 }
 
 type Asked = Omit<Recording, 'contents'>;
 
 async function asked(place: number): Promise<Asked> {
   const directory = join(folder, `asked-${place}`);
-  const node = await start(directory, '--node-id', 'node-1');
+  const node = await start(directory);
   const requests = await answersOf(node.url);
   const frames = await framesOf(node.url);
   const api = apiShape(await (await fetch(`${node.url}/openapi.json`)).json());
@@ -106,7 +95,7 @@ async function keep(directory: string, as: string): Promise<void> {
 
 async function storedAlone(): Promise<unknown> {
   const directory = join(folder, 'alone');
-  const node = await start(directory, '--node-id', 'node-1');
+  const node = await start(directory);
   await writeContents(node.url);
   const contents = await contentsAt(node.url);
   await node.stop();
@@ -115,17 +104,13 @@ async function storedAlone(): Promise<unknown> {
 }
 
 async function storedCluster(): Promise<unknown> {
-  const ports = await freePorts(CLUSTER.length);
-  const peers = CLUSTER.map((id, place) => `${id}@127.0.0.1:1:${ports[place]}`).join(',');
-  const nodes = await Promise.all(
-    CLUSTER.map((id, place) =>
-      start(join(folder, id), '--node-id', id, `--peers=${peers}`, `--raft-port=${ports[place]}`),
-    ),
-  );
-  const [first] = nodes as [Running];
+  const settings = { CLUSTER_ID: 'fleet-a' };
+  const cluster = await ClusterProcesses.plan(CLUSTER, { ...OPTIONS, folder, settings });
+  await cluster.startAll();
+  const first = cluster.nodes[0]!;
   await writeContents(first.url);
   const contents = await contentsAt(first.url);
-  await Promise.all(nodes.map((node) => node.stop()));
+  await cluster.stop();
   for (const id of CLUSTER) await keep(join(folder, id), storeOf(id));
   return contents;
 }

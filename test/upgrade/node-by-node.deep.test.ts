@@ -1,12 +1,12 @@
 /** Three nodes of each earlier release become nodes of today's build, one by one, while clients write. */
 import { expect, test } from 'vitest';
 import { freePorts } from '../support/processes/free-ports.ts';
+import { launchNode, planCluster } from '../support/processes/fixtures.ts';
 import { connect } from '../../src/client/client.ts';
 import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
-import { ClusterProcesses } from '../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../support/processes/cluster-processes.ts';
 import { until } from '../support/condition.ts';
-import { NodeProcess } from '../support/processes/node-process.ts';
-import { quorate } from '../support/processes/quorate-command.ts';
+import { programIn, quorate } from '../support/processes/quorate-command.ts';
 import { RELEASED, releasedBuild, SECOND_RELEASE } from '../support/releases/released-build.ts';
 import { Writers } from './writers.ts';
 
@@ -30,7 +30,7 @@ class Upgraded {
   }
 
   static async found(commit: string): Promise<Upgraded> {
-    const [cluster, released] = [await ClusterProcesses.none(), await releasedBuild(commit)];
+    const [cluster, released] = [await planCluster(), await releasedBuild(commit)];
     const upgraded = new Upgraded(cluster, released, await freePorts(IDS.length));
     await Promise.all(IDS.map((id) => upgraded.start(id, 'released')));
     return upgraded;
@@ -66,8 +66,12 @@ class Upgraded {
     build: Build,
     settings: Readonly<Record<string, string>>,
   ): Promise<void> {
-    await this.cluster.start(id, settings, build === 'today' ? {} : { project: this.#released });
-    await this.cluster.isReady(id);
+    await this.cluster.start(
+      id,
+      settings,
+      build === 'today' ? {} : { program: programIn(this.#released) },
+    );
+    await this.cluster.ready(id);
     this.#asked = [...this.#asked, id];
   }
 }
@@ -205,10 +209,10 @@ test.each(RELEASES)(
 
     // The last release refuses what it cannot decide by any more, and leaves the store whole.
     await upgraded.stop('c');
-    const old = NodeProcess.launch({
+    const old = launchNode({
       directory: cluster.directory('c'),
       nodeId: 'c',
-      project: await releasedBuild(commit),
+      program: programIn(await releasedBuild(commit)),
       settings: { RAFT_PORT: '0', JOIN: url },
     });
     expect((await old.ended()).code).not.toBe(0);

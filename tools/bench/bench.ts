@@ -10,7 +10,7 @@
 import { writeFile } from 'node:fs/promises';
 import { Command, InvalidArgumentError } from 'commander';
 import { type MachineFacts, machineFacts } from '../../test/support/processes/process-figures.ts';
-import { PROGRAM } from '../../test/support/processes/restartable-node.ts';
+import { PROGRAM } from '../../test/support/processes/quorate-command.ts';
 import { AGAINST_ETCD } from './consensus/against-etcd.ts';
 import { AGAINST_BULLMQ } from './work/against-bullmq.ts';
 import { WORKLOAD_NAMES } from './load/workload.ts';

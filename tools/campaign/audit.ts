@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { entryOf } from '../../test/support/linearizability/clients.ts';
 import { answeredAt, type Operation } from '../../test/support/linearizability/history.ts';
-import type { CampaignNode } from '../../test/support/faulty-cluster/node.ts';
+import type { NodeProcess } from '../../test/support/processes/node-process.ts';
 
 const PAGE = 1_000;
 /** Of one kind that are told; the rest are counted. */
@@ -45,7 +45,7 @@ export interface ReadLog {
  * `last`: where all are to be read to, because entries that time asks for are still written; unless said, the
  * end. @throws where the node does not show its whole log
  */
-export async function readLog(node: CampaignNode, last = Infinity): Promise<ReadLog> {
+export async function readLog(node: NodeProcess, last = Infinity): Promise<ReadLog> {
   const indices = new Map<string, number[]>();
   const terms = new Map<number, number>();
   const shown = createHash('sha256');
@@ -54,7 +54,7 @@ export async function readLog(node: CampaignNode, last = Infinity): Promise<Read
     const answer = await historyOf(node, after);
     if (answer?.status !== 200)
       throw new Error(`the log of ${node.id} after ${after}: ${JSON.stringify(answer)}`);
-    const page = answer.members as unknown as {
+    const page = answer.body as unknown as {
       readonly items: readonly LogItem[];
       readonly covered: number;
       readonly head: number;
@@ -85,10 +85,10 @@ function isAnswer({ outcome, refusal }: LogItem): boolean {
 }
 
 /** A node that lost its disk serves before it has fetched what lies below the snapshot it was given. */
-async function historyOf(node: CampaignNode, after: number): ReturnType<CampaignNode['ask']> {
+async function historyOf(node: NodeProcess, after: number): ReturnType<NodeProcess['request']> {
   const deadline = performance.now() + HISTORY_MS_MAX;
-  const asked = (): ReturnType<CampaignNode['ask']> =>
-    node.ask(`/v1/log?after=${after}&limit=${PAGE}`, 'GET', undefined, PAGE_MS_MAX);
+  const asked = (): ReturnType<NodeProcess['request']> =>
+    node.request(`/v1/log?after=${after}&limit=${PAGE}`, 'GET', undefined, PAGE_MS_MAX);
   let answer = await asked();
   while ([undefined, COMPACTED].includes(answer?.status) && performance.now() < deadline) {
     await pause(LOOK_AGAIN_MS);

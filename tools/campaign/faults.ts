@@ -17,6 +17,7 @@
  * disk while few vote loses the cluster, and no service could help it.
  */
 import { until } from '../../test/support/condition.ts';
+import type { SmallDisk } from '../../test/support/faults/disk.ts';
 import type { Begin, FaultKind, Heal } from '../../test/support/faults/nemesis.ts';
 import {
   NETWORK_FAULTS,
@@ -27,9 +28,13 @@ import {
 import { type Condition, HELD, OPEN } from '../../test/support/faults/proxy.ts';
 import { pick } from '../../test/support/linearizability/wishes.ts';
 import type { Random } from '../../test/support/random.ts';
-import type { CampaignCluster, NodeReport } from '../../test/support/faulty-cluster/cluster.ts';
 import { CABLE_FAULTS, type NetworkName } from '../../test/support/faulty-cluster/network.ts';
-import type { Answer } from '../../test/support/faulty-cluster/node.ts';
+import type { NodeResponse } from '../../test/support/processes/node-process.ts';
+import type {
+  ClusterProcesses,
+  NodeReport,
+} from '../../test/support/processes/cluster-processes.ts';
+import type { Testbed } from '../../test/support/faulty-cluster/testbed.ts';
 
 /** Room for what a node writes while it notices. */
 const LEFT_BYTES = 64 * 1024;
@@ -56,10 +61,10 @@ export function faultsIn(network: NetworkName): readonly FaultKind[] {
 }
 
 export function campaignFaults(
-  cluster: CampaignCluster,
+  { cluster, network, disks }: Testbed,
   random: Random,
 ): Readonly<Record<string, Begin>> {
-  const { ids, network } = cluster;
+  const { ids } = network.ways;
   const { ways } = network;
   const voters = new Voters(cluster);
   return {
@@ -82,21 +87,21 @@ export function campaignFaults(
     },
     fill: async (id = '') => {
       const node = cluster.node(id);
-      node.isToEnd = true;
+      node.isExitExpected = true;
       // The node writes on meanwhile: what was free may not be any more.
-      await until(`${id} has a full disk`, () => filled(cluster, id));
+      await until(`${id} has a full disk`, () => tryFill(disks.get(id)!));
       return async () => {
-        await cluster.disk(id).empty();
+        await disks.get(id)!.empty();
         // It may still be about to end: what counts is that it serves.
         await until(`${id} serves again`, () => served(cluster, id), RETURN_MS_MAX);
-        node.isToEnd = false;
+        node.isExitExpected = false;
       };
     },
     lose: voters.oneAtATime(async (id) => {
       const node = cluster.node(id);
       const mayLose = await voters.areMany();
       await node.kill();
-      if (mayLose) await node.loseDisk();
+      if (mayLose) await cluster.empty(id);
       return async () => {
         await node.start();
         await voters.untilVotes(id);
@@ -105,7 +110,7 @@ export function campaignFaults(
     transfer: async () => {
       const asked = pick(random, cluster.nodes);
       const to = pick(random, [...ids, undefined]);
-      const answer = await asked.ask('/v1/raft/transfer?timeout=2s', 'POST', { to });
+      const answer = await asked.request('/v1/raft/transfer?timeout=2s', 'POST', { to });
       refuse(answer);
       return () => undefined;
     },
@@ -120,38 +125,35 @@ export function campaignFaults(
   };
 }
 
-async function filled(cluster: CampaignCluster, id: string): Promise<boolean> {
-  return cluster
-    .disk(id)
-    .fill(LEFT_BYTES)
-    .then(
-      () => true,
-      () => false,
-    );
+async function tryFill(disk: SmallDisk): Promise<boolean> {
+  return disk.fill(LEFT_BYTES).then(
+    () => true,
+    () => false,
+  );
 }
 
-async function served(cluster: CampaignCluster, id: string): Promise<boolean> {
+async function served(cluster: ClusterProcesses, id: string): Promise<boolean> {
   const node = cluster.node(id);
   if (!node.isRunning) {
     await node.start();
-    node.isToEnd = true;
+    node.isExitExpected = true;
   }
-  const answer = await node.ask('/readyz');
+  const answer = await node.request('/readyz');
   return answer?.status === 200;
 }
 
 /** @throws when it is an answer nobody promised */
-function refuse(answer: Answer | undefined): void {
+function refuse(answer: NodeResponse | undefined): void {
   if (answer === undefined || answer.status === 200 || REFUSALS.includes(answer.status)) return;
-  throw new Error(`answered ${answer.status}: ${JSON.stringify(answer.members)}`);
+  throw new Error(`answered ${answer.status}: ${JSON.stringify(answer.body)}`);
 }
 
 /** Who votes, and what is done to that. */
 export class Voters {
-  readonly #cluster: CampaignCluster;
+  readonly #cluster: ClusterProcesses;
   #turn: Promise<void> = Promise.resolve();
 
-  constructor(cluster: CampaignCluster) {
+  constructor(cluster: ClusterProcesses) {
     this.#cluster = cluster;
   }
 
@@ -201,7 +203,7 @@ export class Voters {
     } else {
       const node = this.#cluster.node(id);
       await node.kill();
-      await node.loseDisk();
+      await this.#cluster.empty(id);
       await node.start();
     }
     await this.untilVotes(id);
@@ -213,7 +215,7 @@ export class Voters {
       `${id} votes`,
       async () => {
         const leading = await this.#leading();
-        const own = (await this.#cluster.standings()).find((one) => one.id === id);
+        const own = (await this.#cluster.reports()).find((one) => one.id === id);
         const isWhole = own?.history.state === 'whole';
         return isWhole && [leading, own].every((one) => one?.voters.includes(id) === true);
       },
@@ -223,7 +225,7 @@ export class Voters {
 
   /** As the newest leader sees it. */
   async #leading(): Promise<NodeReport | undefined> {
-    const seen = (await this.#cluster.standings()).filter(({ role }) => role === 'leader');
+    const seen = (await this.#cluster.reports()).filter(({ role }) => role === 'leader');
     return seen.toSorted((one, other) => other.term - one.term)[0];
   }
 
@@ -238,7 +240,7 @@ export class Voters {
         const now = await this.#leading();
         if (now === undefined || !isFit(now)) return false;
         const node = this.#cluster.node(now.id);
-        const answer = await node.ask('/v1/voters?timeout=2s', 'PUT', change(now));
+        const answer = await node.request('/v1/voters?timeout=2s', 'PUT', change(now));
         refuse(answer);
         return answer?.status === 200;
       },

@@ -19,7 +19,6 @@ import {
 } from '../../test/support/linearizability/history.ts';
 import { seeded } from '../../test/support/random.ts';
 import { audit, type Failover, failovers, type ReadLog, readLog } from './audit.ts';
-import { CampaignCluster, type NodeReport } from '../../test/support/faulty-cluster/cluster.ts';
 import { Crowd } from './crowd.ts';
 import { CampaignDirectory } from '../../test/support/faulty-cluster/directory.ts';
 import { campaignFaults, faultsIn, Voters } from './faults.ts';
@@ -27,6 +26,15 @@ import { judged } from './judging.ts';
 import type { NetworkName } from '../../test/support/faulty-cluster/network.ts';
 import { noticed } from './noticed.ts';
 import { Series } from './series.ts';
+import type {
+  ClusterProcesses,
+  NodeReport,
+} from '../../test/support/processes/cluster-processes.ts';
+import {
+  startTestbed,
+  stopTestbed,
+  type Testbed,
+} from '../../test/support/faulty-cluster/testbed.ts';
 
 /** Long enough that most grants end by a word, short enough that some end by time. */
 const LEASE_MS = 4_000;
@@ -84,26 +92,28 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const breaches: string[] = [];
   const place = await CampaignDirectory.open(options.directory);
   onProgress(place.foundation === undefined ? 'founding' : 'coming back', undefined);
-  const cluster = await CampaignCluster.start({
-    ...options,
-    place,
-    random: seeded(Date.now()),
+  const testbed = await startTestbed({
+    nodes: options.nodes,
+    network: options.network,
+    program: options.program,
+    directory: place,
     hasDisks: options.faults.includes('fill'),
-    onEnd: (line) => breaches.push(line),
+    onUnexpectedExit: (line) => breaches.push(line),
   });
+  const { cluster, disks } = testbed;
   let isStopped = false;
   try {
     // Who was interrupted may have left anything.
-    await (place.foundation === undefined ? cluster.agreed() : heal(cluster));
-    const { reports, tally } = await trouble(cluster, options, place, breaches);
+    await (place.foundation === undefined ? cluster.healthy() : heal(testbed));
+    const { reports, tally } = await trouble(testbed, options, place, breaches);
     onProgress('healing', tally);
-    const agreed = await attempt(breaches, () => heal(cluster));
+    const agreed = await attempt(breaches, () => heal(testbed));
     onProgress('reading the logs', tally);
     const operations = await readHistory(place.history);
     const logs = await readLogs(cluster, agreed?.index, breaches);
     const [log] = logs;
     isStopped = true;
-    breaches.push(...(await cluster.stop()));
+    breaches.push(...(await stopTestbed(testbed)));
     breaches.push(...audit(await everything(place, operations), logs));
     onProgress('looking for an order', tally);
     const { verdict, breaches: found } = judged(operations);
@@ -118,8 +128,10 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
       breaches,
     };
   } finally {
-    if (!isStopped) await cluster.stop();
-    await cluster.leaveDisks({ areKept: breaches.length > 0 });
+    if (!isStopped) await stopTestbed(testbed);
+    // After a breach the disks stay mounted, so that they can be inspected.
+    if (breaches.length === 0) for (const disk of disks.values()) await disk.remove();
+    disks.clear();
   }
 }
 
@@ -135,12 +147,13 @@ async function everything(
 
 /** Clients and faults at the same time. */
 async function trouble(
-  cluster: CampaignCluster,
+  testbed: Testbed,
   options: CampaignOptions,
   place: CampaignDirectory,
   breaches: string[],
 ): Promise<{ readonly reports: readonly FaultReport[]; readonly tally: Readonly<Tally> }> {
   const { seed, onProgress = () => undefined, onFault = () => undefined } = options;
+  const { cluster } = testbed;
   const silent = new Set<string>();
   const clients = new Crowd(
     {
@@ -156,7 +169,7 @@ async function trouble(
   );
   const shown = setInterval(() => onProgress('trouble', clients.tally), 250);
   const underWay = new Set<string>();
-  const faults = noticed(campaignFaults(cluster, seeded(seed + 1)), (name, nodes) => {
+  const faults = noticed(campaignFaults(testbed, seeded(seed + 1)), (name, nodes) => {
     const told = [name, ...nodes].join(' ');
     const silenced = SILENCING.has(name) ? nodes : [];
     for (const node of silenced) silent.add(node);
@@ -213,16 +226,16 @@ async function answered(clients: Crowd, { answers = 0 }: CampaignOptions): Promi
   await until(`${answers} answers`, () => clients.tally.answered >= answers, ANSWERS_MS_MAX);
 }
 
-function urlsOf(cluster: CampaignCluster, silent: ReadonlySet<string>): readonly string[] {
+function urlsOf(cluster: ClusterProcesses, silent: ReadonlySet<string>): readonly string[] {
   return cluster.nodes
     .filter(({ isRunning }) => isRunning)
-    .flatMap(({ id, httpUrl }) =>
-      silent.has(id) ? [httpUrl] : Array.from({ length: WELL_WEIGHT }, () => httpUrl),
+    .flatMap(({ id, url }) =>
+      silent.has(id) ? [url] : Array.from({ length: WELL_WEIGHT }, () => url),
     );
 }
 
 function planFor(
-  { ids }: CampaignCluster,
+  { ids }: ClusterProcesses,
   { network, seed, milliseconds, faults, gapMs = [600, 2_600] }: CampaignOptions,
 ): Parameters<typeof planOf>[0] {
   return {
@@ -238,15 +251,15 @@ function planFor(
 }
 
 /** Everything that was done is undone, and every node votes. @throws when they do not come together */
-async function heal(cluster: CampaignCluster): Promise<NodeReport> {
-  await cluster.network.ways.heal();
+async function heal({ cluster, network }: Testbed): Promise<NodeReport> {
+  await network.ways.heal();
   for (const node of cluster.nodes) {
     if (node.isRunning) node.thaw();
     else await node.start();
   }
   const voters = new Voters(cluster);
   for (const { id } of cluster.nodes) await voters.backWith(id);
-  return cluster.agreed();
+  return cluster.healthy();
 }
 
 async function attempt<Value>(
@@ -263,7 +276,7 @@ async function attempt<Value>(
 
 /** One after another: all of them at once would be a load of its own. */
 async function readLogs(
-  { nodes }: CampaignCluster,
+  { nodes }: ClusterProcesses,
   upTo: number | undefined,
   breaches: string[],
 ): Promise<readonly ReadLog[]> {

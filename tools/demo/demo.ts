@@ -85,7 +85,7 @@ async function workShow(options: Options): Promise<Show> {
   return {
     screen: stage.screen,
     directory: stage.directory,
-    outputs: stage.nodes.all.map(({ output }) => output),
+    outputs: stage.cluster.nodes.map(({ options }) => options.outputFile!),
     run: () => runTrace(stage, options),
     close: () => stage.close(),
   };

@@ -6,11 +6,13 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Door } from './door.ts';
 import { Ledger } from './ledger.ts';
-import { type DemoNode, Nodes } from './nodes.ts';
+import { planDemoCluster } from './nodes.ts';
 import { Screen } from './screen.ts';
 import { Subscriber } from './subscriber.ts';
 import { Tally } from './tally.ts';
 import { drawTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
+import type { NodeProcess } from '../../test/support/processes/node-process.ts';
+import type { ClusterProcesses } from '../../test/support/processes/cluster-processes.ts';
 
 /** Polls parked at the nodes. */
 export const POLLS = 64;
@@ -18,9 +20,9 @@ const LOOK_MS = 50;
 
 /** What the death of the leader came to. */
 export interface Kill {
-  readonly killed: DemoNode;
+  readonly killed: NodeProcess;
   /** Undefined where there was nobody else. */
-  readonly successor: DemoNode | undefined;
+  readonly successor: NodeProcess | undefined;
   /** From the kill to the next command that was answered as applied. */
   readonly failoverMs: number;
   /** From the kill until it was ready again. */
@@ -43,28 +45,27 @@ export class Stage {
   readonly stopping = new AbortController();
   /** Holds the directories and the output of the nodes. */
   readonly directory: string;
-  readonly nodes: Nodes;
+  readonly cluster: ClusterProcesses;
   readonly subscriber: Subscriber;
   readonly door: Door;
 
-  private constructor(directory: string, nodes: Nodes, tokens: Tokens) {
+  private constructor(directory: string, cluster: ClusterProcesses, tokens: Tokens) {
     this.directory = directory;
-    this.nodes = nodes;
+    this.cluster = cluster;
     // Every request and every pause of a thousand workers listens to it.
     setMaxListeners(0, this.stopping.signal);
-    const { urls } = nodes;
+    const { urls } = cluster;
     const { ledger, tally } = this;
     this.subscriber = new Subscriber({ urls, token: tokens.watcher, tally });
     this.door = new Door({ urls, tokens, ledger, signal: this.stopping.signal });
   }
 
-  static async open(nodes: number): Promise<Stage> {
+  static async open(size: number): Promise<Stage> {
     const directory = await mkdtemp(join(tmpdir(), 'quorate-demo-'));
     const tokens = drawTokens();
     const tokensFile = join(directory, 'tokens.json');
     writeTokens(tokensFile, tokens);
-    const access = { tokensFile, token: tokens.watcher };
-    return new Stage(directory, await Nodes.planned(directory, nodes, access), tokens);
+    return new Stage(directory, await planDemoCluster(directory, size, tokensFile), tokens);
   }
 
   /** Stops whatever still runs. Idempotent. */
@@ -72,7 +73,7 @@ export class Stage {
     this.screen.end();
     this.stopping.abort();
     await this.subscriber.close();
-    await this.nodes.stop();
+    await this.cluster.stop();
   }
 
   /** Waits until so many tasks have ended, and shows how it goes. */
@@ -88,26 +89,26 @@ export class Stage {
 
   /** Kills who leads; the others go on, and it comes back on its directory. */
   async killLeader(): Promise<Kill> {
-    const { nodes, door, screen } = this;
-    const killed = await nodes.leader();
-    const { pid } = killed.process;
+    const { cluster, door, screen } = this;
+    const killed = cluster.node(await cluster.leader());
+    const { pid } = killed;
     const { inFlight } = door;
     const at = performance.now();
-    await killed.process.kill();
+    await killed.kill();
     const applied = door.appliedAfter(performance.now());
     screen.say(screen.paint('red', `killed ${killed.id}, which led (SIGKILL, process ${pid})`));
-    const successor = nodes.isCluster ? await this.#successor(applied, at) : undefined;
+    const successor = cluster.nodes.length > 1 ? await this.#successor(applied, at) : undefined;
     // Nothing is started any more that nobody would stop.
     this.stopping.signal.throwIfAborted();
-    await killed.process.start();
+    await killed.start();
     const outageMs = performance.now() - at;
     screen.say(`${killed.id} is ready on the same directory after ${Math.round(outageMs)} ms`);
     return { killed, successor, failoverMs: (await applied) - at, outageMs, inFlight };
   }
 
-  async #successor(applied: Promise<number>, killedAt: number): Promise<DemoNode> {
+  async #successor(applied: Promise<number>, killedAt: number): Promise<NodeProcess> {
     const ms = Math.round((await applied) - killedAt);
-    const successor = await this.nodes.leader();
+    const successor = this.cluster.node(await this.cluster.leader());
     this.screen.say(
       `${successor.id} leads; the next write was acknowledged ${ms} ms after the kill`,
     );

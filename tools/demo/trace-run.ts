@@ -16,7 +16,7 @@ import { type Audit, audit } from './audit.ts';
 import { Crew } from './crew.ts';
 import { feed } from './feeder.ts';
 import { Fleet } from './fleet.ts';
-import type { NodeDigest } from './nodes.ts';
+import { readSettledDigests, type NodeDigest } from './nodes.ts';
 import { arrivals, runningTimes } from './pace.ts';
 import { shareOfNames } from './share.ts';
 import { type Kill, POLLS, type Stage } from './stage.ts';
@@ -70,7 +70,7 @@ interface Course {
 
 /** @returns whether everything held */
 export async function runTrace(stage: Stage, options: TraceOptions): Promise<boolean> {
-  const { screen, nodes, subscriber } = stage;
+  const { screen, cluster, subscriber } = stage;
   const play = await playOf(options);
   const { tasks, fleet, durationMs } = play;
   screen.say(
@@ -81,30 +81,32 @@ export async function runTrace(stage: Stage, options: TraceOptions): Promise<boo
   );
   // The demo may have been interrupted while it read its files.
   stage.stopping.signal.throwIfAborted();
-  const startMs = await nodes.start();
-  for (const { id, process } of nodes.all)
-    screen.say(`${id}, process ${process.pid}, listens on ${process.url}`);
-  const leader = await nodes.leader();
+  const began = performance.now();
+  await cluster.startAll();
+  const startMs = performance.now() - began;
+  for (const { id, pid, url } of cluster.nodes)
+    screen.say(`${id}, process ${pid}, listens on ${url}`);
+  const leader = cluster.node(await cluster.leader());
   screen.say(`ready after ${Math.round(startMs)} ms; ${leader.id} leads`);
-  const watched = nodes.all.find((node) => node !== leader) ?? leader;
-  screen.say(`watch it in a browser: ${watched.process.url}`);
+  const watched = cluster.nodes.find((node) => node !== leader) ?? leader;
+  screen.say(`watch it in a browser: ${watched.url}`);
   // At the one that is to be killed.
-  subscriber.start(nodes.all.indexOf(leader));
+  subscriber.start(cluster.nodes.indexOf(leader));
   const course = await runThrough(stage, play);
   screen.end();
 
-  const standings = await nodes.settled();
+  const standings = await readSettledDigests(cluster);
   await subscriber.reaches(Math.max(...standings.map(({ index }) => index)));
   await subscriber.close();
-  const exitCodes = await nodes.stop();
+  const exitCodes = await Promise.all(cluster.nodes.map(async (node) => (await node.stop()).code));
   screen.say(
-    nodes.isCluster
+    cluster.nodes.length > 1
       ? 'the nodes are stopped; auditing their directories'
       : 'the node is stopped; auditing its directory',
   );
   const figures = figuresOf(stage, play, { ...course, standings, exitCodes });
   const audits: Audit[] = [];
-  for (const [place, { directory }] of nodes.all.entries())
+  for (const [place, { directory }] of cluster.nodes.entries())
     audits.push(await audit(directory, standings[place]!.index, stage.ledger));
   screen.say(summary(screen, figures, audits));
   return claimsOf(figures, audits).every(({ holds }) => holds);
@@ -113,7 +115,7 @@ export async function runTrace(stage: Stage, options: TraceOptions): Promise<boo
 /** From the first task to the last, with a death in the middle. */
 async function runThrough(stage: Stage, play: Play): Promise<Course> {
   const { tasks, fleet, impossible, durationMs } = play;
-  const { screen, door, subscriber, nodes } = stage;
+  const { screen, door, subscriber, cluster } = stage;
   const { signal } = stage.stopping;
   const possible = tasks.length - impossible.length;
   const crew = new Crew({
@@ -141,7 +143,7 @@ async function runThrough(stage: Stage, play: Play): Promise<Course> {
     stage.killLeader(),
     until((possible * 3) / 4, 'third quarter'),
   ]);
-  if (nodes.isCluster) subscriber.loseNode();
+  if (cluster.nodes.length > 1) subscriber.loseNode();
   await until(possible, 'last quarter');
   await feeding;
   await cancelAll(stage, impossible);

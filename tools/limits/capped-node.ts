@@ -1,10 +1,12 @@
 /** A real node with a heap of 256 MiB, and the ways to fill it. */
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFailed } from 'vitest';
 import type { Problem } from '../../src/api/wire/problem.ts';
 import { temporaryFolder } from '../../test/support/folder.ts';
-import { type NodeOptions, NodeProcess } from '../../test/support/processes/node-process.ts';
+import type { NodeOptions, NodeProcess } from '../../test/support/processes/node-process.ts';
+import { startNode } from '../../test/support/processes/fixtures.ts';
+import { programIn } from '../../test/support/processes/quorate-command.ts';
+import { memoryOf } from '../../test/support/processes/process-figures.ts';
 import { releasedBuild } from '../../test/support/releases/released-build.ts';
 
 const MIB = 1024 * 1024;
@@ -36,12 +38,10 @@ export const names = (n: number, count = 100): string[] => times(count, (at) => 
 const flagsFor = (heapMib: number): string[] => [`--max-old-space-size=${heapMib}`, '--trace-gc'];
 
 export class CappedNode {
-  readonly #options: NodeOptions;
-  #process: NodeProcess;
+  readonly #process: NodeProcess;
   #taken = 0;
 
-  private constructor(options: NodeOptions, started: NodeProcess) {
-    this.#options = options;
+  private constructor(started: NodeProcess) {
     this.#process = started;
     onTestFailed(() =>
       console.log(this.#process.output.match(/.*(?:FATAL|"err").*/)?.[0] ?? this.#heap()),
@@ -51,16 +51,16 @@ export class CappedNode {
   static async start(settings: NodeOptions['settings'] = {}, heapMib = 256): Promise<CappedNode> {
     const flags = flagsFor(heapMib);
     const options = { directory: join(await temporaryFolder(), 'data'), flags, settings };
-    return new CappedNode(options, await NodeProcess.start(options));
+    return new CappedNode(await startNode(options));
   }
 
   /** On a directory of the last release: rules version 1 stays in force. */
   static async startUpgraded(): Promise<CappedNode> {
     const directory = join(await temporaryFolder(), 'data');
-    const released = await NodeProcess.start({ directory, project: await releasedBuild() });
+    const released = await startNode({ directory, program: programIn(await releasedBuild()) });
     await released.stop();
     const options = { directory, flags: flagsFor(256) };
-    return new CappedNode(options, await NodeProcess.start(options));
+    return new CappedNode(await startNode(options));
   }
 
   get url(): string {
@@ -94,8 +94,7 @@ export class CappedNode {
 
   /** The most memory that the process has had, outside the heap too. */
   async peakMib(): Promise<number> {
-    const status = await readFile(`/proc/${this.#process.pid}/status`, 'utf8');
-    return Math.round(Number(/VmHWM:\s*(\d+) kB/.exec(status)?.[1]) / 1024);
+    return Math.round((await memoryOf(this.#process.pid)).peak);
   }
 
   /** @returns the first refusal; undefined if all steps were taken */
@@ -139,14 +138,14 @@ export class CappedNode {
   async killedDuring(meanwhile: () => Promise<void>): Promise<void> {
     await this.#process.kill();
     await meanwhile();
-    this.#process = await NodeProcess.start(this.#options);
+    await this.#process.start();
   }
 
   async #restart(): Promise<number> {
     const applied = await this.metric('applied_index');
     await this.#process.kill();
     const heap = this.#heap();
-    this.#process = await NodeProcess.start(this.#options);
+    await this.#process.start();
     expect(await this.metric('applied_index')).toBeGreaterThanOrEqual(applied);
     const { items } = await this.get<{ items: { group: string }[] }>('/v1/groups');
     for (const { group } of items) await this.get(`/v1/jobs?limit=1&group=${group}`);

@@ -1,7 +1,7 @@
 /** What the nodes of a soak take: one sample a minute, printed and kept. */
 import type { Client } from '../../src/client/client.ts';
-import type { Nodes } from '../demo/nodes.ts';
 import { memoryOf } from '../../test/support/processes/process-figures.ts';
+import type { ClusterProcesses } from '../../test/support/processes/cluster-processes.ts';
 import type { Workers } from './workers.ts';
 
 export interface Sample {
@@ -22,14 +22,19 @@ const MINUTE_MS = 60_000;
 
 export class Samples {
   readonly all: Sample[] = [];
-  readonly #nodes: Nodes;
+  readonly #cluster: ClusterProcesses;
   readonly #workers: Workers;
   readonly #quorate: Client;
   readonly #say: (line: string) => void;
   readonly #start = performance.now();
 
-  constructor(nodes: Nodes, workers: Workers, quorate: Client, say: (line: string) => void) {
-    this.#nodes = nodes;
+  constructor(
+    cluster: ClusterProcesses,
+    workers: Workers,
+    quorate: Client,
+    say: (line: string) => void,
+  ) {
+    this.#cluster = cluster;
     this.#workers = workers;
     this.#quorate = quorate;
     this.#say = say;
@@ -41,7 +46,7 @@ export class Samples {
       this.#quorate.work.stats(),
       this.#quorate.reply({ method: 'GET', path: '/metrics' }),
     ]);
-    const memory = await Promise.all(this.#nodes.all.map(({ process }) => memoryOf(process.pid)));
+    const memory = await Promise.all(this.#cluster.nodes.map(({ pid }) => memoryOf(pid)));
     const sample = {
       minute: Math.round((performance.now() - this.#start) / MINUTE_MS),
       term,

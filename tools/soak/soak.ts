@@ -12,7 +12,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { type Client, connect } from '../../src/client/client.ts';
 import { MEMBERSHIP_MODES } from '../../src/config/membership.ts';
-import { Nodes } from '../demo/nodes.ts';
+import { planDemoCluster } from '../demo/nodes.ts';
 import { claimLines } from '../demo/summary.ts';
 import { Screen } from '../demo/screen.ts';
 import { drawTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
@@ -87,21 +87,24 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
   const screen = new Screen();
   const tokensFile = join(directory, 'tokens.json');
   writeTokens(tokensFile, tokens);
-  const env = { QUORATE_RAFT_SNAPSHOT_INTERVAL: '1m', QUORATE_MEMBERSHIP_MODE: options.mode };
-  const access = { tokensFile, token: tokens.watcher, env };
-  const nodes = await Nodes.planned(directory, options.nodes, access);
-  const workers = new Workers({ count: options.workers, urls: nodes.urls, token: tokens.workers });
-  const feeder = connect(nodes.urls, { token: tokens.feeder });
+  const nodeSettings = { RAFT_SNAPSHOT_INTERVAL: '1m', MEMBERSHIP_MODE: options.mode };
+  const cluster = await planDemoCluster(directory, options.nodes, tokensFile, nodeSettings);
+  const workers = new Workers({
+    count: options.workers,
+    urls: cluster.urls,
+    token: tokens.workers,
+  });
+  const feeder = connect(cluster.urls, { token: tokens.feeder });
   try {
-    await nodes.start();
-    screen.say(`${options.nodes} nodes run; watch them in a browser: ${nodes.urls[0]}`);
+    await cluster.startAll();
+    screen.say(`${options.nodes} nodes run; watch them in a browser: ${cluster.urls[0]}`);
     workers.start();
     await until(
       'every worker reports',
       async () => (await aliveWorkers(feeder)) === options.workers,
     );
     const { last } = await feeder.log.stats();
-    const samples = new Samples(nodes, workers, feeder, (line) => screen.say(line));
+    const samples = new Samples(cluster, workers, feeder, (line) => screen.say(line));
     await fed(feeder, samples, options);
     await until('everything is completed', async () => {
       const { by_status } = await feeder.work.stats();
@@ -113,7 +116,7 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
     return claims.every(({ holds }) => holds);
   } finally {
     await workers.stop();
-    await nodes.stop();
+    await cluster.stop();
   }
 }
 

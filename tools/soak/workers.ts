@@ -1,7 +1,7 @@
 /** Machines of a fleet: each a `quorate worker` with a name of its own, that is busy for a second with each item. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { PROGRAM } from '../../test/support/processes/restartable-node.ts';
+import { PROGRAM } from '../../test/support/processes/quorate-command.ts';
 import { memoryOf } from '../../test/support/processes/process-figures.ts';
 
 const COMMAND = ['sh', '-c', 'sleep 1; echo "{}"'];

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 
 const CHECK = `
@@ -22,7 +22,7 @@ async function check(url: string): Promise<string> {
 
 test('it prints the leader and how many voters are alive, at every node, and misses one that is gone', async () => {
   // The leader has to stay the same, also on a busy machine.
-  const cluster = await ClusterProcesses.foundWith({ RAFT_ELECTION: '3s' }, 'n1', 'n2', 'n3');
+  const cluster = await startCluster(['n1', 'n2', 'n3'], { settings: { RAFT_ELECTION: '3s' } });
   const urlOf = (id: string): string => cluster.node(id).url;
   const leader_id = String((await connect(urlOf('n1')).cluster.raft()).leader_id);
   for (const id of cluster.ids) {

@@ -20,16 +20,16 @@ import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { connect as clientOf } from '../../../src/client/client.ts';
 import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { within } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const PROBLEM_TYPE = 'application/problem+json';
 const BODY_BYTES_MAX = 1024 * 1024;
 
 /** A node with one item of work; when the test is over, it must be as well as before. */
 async function besieged(): Promise<string> {
-  const node = await NodeProcess.start({ directory: join(await temporaryFolder(), 'data') });
+  const node = await startNode({ directory: join(await temporaryFolder(), 'data') });
   await added(node.url, 'before');
   onTestFinished(async () => {
     expect(node.isRunning, node.output).toBe(true);

@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { startWorker } from '../../client/served.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 
 const CLIENT = pathToFileURL(join(import.meta.dirname, '../../../dist/client/client.js'));
@@ -19,7 +20,7 @@ async function addresses(cluster: ClusterProcesses): Promise<readonly string[]> 
 }
 
 test('a script that has used a session and a worker leaves nothing that keeps it alive', async () => {
-  const urls = await addresses(await ClusterProcesses.found('a'));
+  const urls = await addresses(await startCluster(['a']));
   // The timer fires only if something else keeps the process alive. Idle websockets are closed later than that.
   const script = `
     import { connect } from '${CLIENT.href}';
@@ -35,7 +36,7 @@ test('a script that has used a session and a worker leaves nothing that keeps it
 });
 
 test('every job is added once and done once while the leader is killed under full load', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const quorate = connect(await addresses(cluster), PATIENT);
   const runs: unknown[] = [];
   const { events } = startWorker(quorate, async ({ config }) => void runs.push(config['number']), {
@@ -59,7 +60,7 @@ test('every job is added once and done once while the leader is killed under ful
 });
 
 test('a group besides main has its own session, which a later group of that name does not honour', async () => {
-  const urls = await addresses(await ClusterProcesses.found('a'));
+  const urls = await addresses(await startCluster(['a']));
   const group = 'job/7';
   // Clients with their own environment share no sessions.
   const [one, other] = [connect(urls, { environment: {} }), connect(urls, { environment: {} })];

@@ -14,7 +14,8 @@ import { tellVerdict } from '../../support/linearizability/picture.ts';
 import { check } from '../../support/linearizability/verdict.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeProcess } from '../../support/processes/node-process.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { buildWithout, type Removal } from '../../support/processes/other-build.ts';
 
 const MILLISECONDS = 30_000;
@@ -37,7 +38,7 @@ class RestartedNode implements Operated {
 
   async start(): Promise<void> {
     if (this.#node?.isRunning === true) return;
-    this.#node = await NodeProcess.start({ directory: this.#directory });
+    this.#node = await startNode({ directory: this.#directory });
   }
 
   async kill(): Promise<void> {
@@ -104,8 +105,8 @@ const HOLDER: Removal = {
 
 test('I5: a real node that grants a lock twice is found out by its clients alone', async () => {
   const folder = await temporaryFolder();
-  const project = await buildWithout(HOLDER);
-  const node = await NodeProcess.start({ directory: join(folder, 'data'), project });
+  const program = await buildWithout(HOLDER);
+  const node = await startNode({ directory: join(folder, 'data'), program });
   const recorder = await Recorder.open(join(folder, 'history.ndjson'));
   const clients = Clients.start({
     seed: 2,

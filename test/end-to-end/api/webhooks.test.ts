@@ -14,11 +14,11 @@ import {
   silent,
   verified,
 } from '../../webhooks/receiver.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster, startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { offlineDigest } from '../../support/processes/digest.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeProcess } from '../../support/processes/node-process.ts';
 import { buildWithout } from '../../support/processes/other-build.ts';
 
 const SETTINGS = {
@@ -62,7 +62,7 @@ test('the leader is killed during a delivery: the next repeats that event under 
     P2P_HEARTBEAT_INTERVAL: '500ms',
     PEER_TIMEOUT: '2s',
   };
-  const cluster = await ClusterProcesses.foundWith(settings, 'a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c'], { settings });
   const nodes = cluster.ids.map((id) => cluster.node(id));
   const client = await clientOf(...nodes);
   await until(
@@ -115,7 +115,7 @@ test('events outlive a trimmed log, a restore, a wrong key and a change of the k
   const [backup, directory] = [join(folder, 'backup'), join(folder, 'restored')];
   const receiver = await Receiver.up();
   receiver.behaviour = answering(500);
-  const first = await NodeProcess.start({
+  const first = await startNode({
     directory: join(folder, 'first'),
     settings: { ...SETTINGS, LOG_RETENTION: '1 entries' },
   });
@@ -155,7 +155,7 @@ test('events outlive a trimmed log, a restore, a wrong key and a change of the k
     keys: Record<string, string>,
     work: () => Promise<unknown>,
   ): Promise<void> => {
-    const node = await NodeProcess.start({
+    const node = await startNode({
       directory,
       settings: { ...SETTINGS, WEBHOOK_KEY: 'another-key-than-before', ...keys },
     });
@@ -187,18 +187,18 @@ test('events outlive a trimmed log, a restore, a wrong key and a change of the k
 
 test('a node that decides an entry differently is announced', async () => {
   const text = 'const status = waitingStatus(';
-  const project = await buildWithout({
+  const program = await buildWithout({
     file: join('projections', 'work-queue', 'add-work.js'),
     text,
     instead: "const status = item.work_id === 'odd' ? 'scheduled' : waitingStatus(",
   });
-  const cluster = await ClusterProcesses.foundWith(SETTINGS, 'a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c'], { settings: SETTINGS });
   const client = await clientOf(cluster.node('a'), cluster.node('b'));
   const receiver = await Receiver.up();
   await client.webhooks.put('h', { url: receiver.url, secret: SECRET, events: ['divergence'] });
   await cluster.node('c').stop();
-  await cluster.start('c', undefined, { project });
-  await cluster.isReady('c');
+  await cluster.start('c', undefined, { program });
+  await cluster.ready('c');
   const { index } = await client.work.add({ work_id: 'odd' });
   const { data } = await receiver.gets('divergence');
   expect(data).toMatchObject({ group: 'main', entry: index });

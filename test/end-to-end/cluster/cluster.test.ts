@@ -7,16 +7,20 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { isReady } from '../../support/processes/refused.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import {
+  launchNode,
+  planCluster,
+  startCluster,
+  startNode,
+} from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { flipInLog } from '../storage/damaging.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 
 const CLEAN = { code: 0, signal: null };
 
 test('a fourth node joins: as a learner, then as a voter; one of the first may go, and come back emptied', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const before = await cluster.write('a');
   await cluster.start('d', { JOIN: cluster.address('b') });
   await until('d votes', async () => (await cluster.members('d')).voters.includes('d'));
@@ -45,10 +49,10 @@ test('a fourth node joins: as a learner, then as a voter; one of the first may g
 });
 
 test('an empty directory under an id whose store answers is not let in', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const leader = await cluster.leader();
   const taken = cluster.ids.find((id) => id !== leader) ?? '';
-  const impostor = NodeProcess.launch({
+  const impostor = launchNode({
     directory: `${cluster.directory(taken)}-again`,
     nodeId: taken,
     settings: { RAFT_PORT: '0', JOIN: cluster.address(leader) },
@@ -60,10 +64,10 @@ test('an empty directory under an id whose store answers is not let in', async (
 });
 
 test('one of a cluster is not started alone on its log: it would decide what the others do not know', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   await cluster.write('a');
   await cluster.node('a').stop();
-  const alone = NodeProcess.launch({ directory: cluster.directory('a'), nodeId: 'a' });
+  const alone = launchNode({ directory: cluster.directory('a'), nodeId: 'a' });
   expect((await alone.ended()).code).toBe(78);
   expectOneClearLine(
     alone.output,
@@ -75,17 +79,17 @@ test('one of a cluster is not started alone on its log: it would decide what the
 });
 
 test('a node alone becomes the first of a cluster, with everything it had', async () => {
-  const directory = (await ClusterProcesses.found('x')).directory('solo');
-  const solo = await NodeProcess.start({ directory, nodeId: 'solo' });
+  const directory = (await startCluster(['x'])).directory('solo');
+  const solo = await startNode({ directory, nodeId: 'solo' });
   await connect(solo.url).work.add({ work_id: 'early' });
   await solo.stop();
-  const first = await NodeProcess.start({
+  const first = await startNode({
     directory,
     nodeId: 'solo',
     settings: { RAFT_PORT: '0' },
   });
   const { config } = await connect(first.url).cluster.raft();
-  const second = await NodeProcess.start({
+  const second = await startNode({
     directory: `${directory}-2`,
     nodeId: 'second',
     settings: { RAFT_PORT: '0', JOIN: `127.0.0.1:${config.bind_port}` },
@@ -94,7 +98,7 @@ test('a node alone becomes the first of a cluster, with everything it had', asyn
 });
 
 test('who began alone and grew is repaired by the others, though its settings know nobody', async () => {
-  const cluster = await ClusterProcesses.none();
+  const cluster = await planCluster();
   const settings = { RAFT_PORT: '0' };
   await cluster.start('a', settings);
   const { config } = await connect(cluster.node('a').url).cluster.raft();
@@ -117,9 +121,9 @@ test('who began alone and grew is repaired by the others, though its settings kn
 });
 
 test('the URL that a node prints is enough to join its cluster; where that lets nobody in, it is said', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b');
-  const [alone, dead] = [await ClusterProcesses.none(), 'http://127.0.0.1:1'];
-  const { url: shut } = await NodeProcess.start({ directory: alone.directory('alone') });
+  const cluster = await startCluster(['a', 'b']);
+  const [alone, dead] = [await planCluster(), 'http://127.0.0.1:1'];
+  const { url: shut } = await startNode({ directory: alone.directory('alone') });
   const kept = await cluster.write('a');
   // The first door is shut and the second leads nowhere: the third is asked all the same.
   await cluster.start('c', { JOIN: `${shut},${dead},${cluster.node('a').url}` });
@@ -130,7 +134,7 @@ test('the URL that a node prints is enough to join its cluster; where that lets 
   await cluster.start('d', { JOIN: shut });
   const words = /nobody answered \(.*404: .*; start a node that runs alone with --raft-p/;
   await until('d says why not', () => words.test(cluster.node('d').output));
-  const wrong = NodeProcess.launch({
+  const wrong = launchNode({
     directory: alone.directory('e'),
     settings: { JOIN: 'ftp://127.0.0.1:8770' },
   });
@@ -139,7 +143,7 @@ test('the URL that a node prints is enough to join its cluster; where that lets 
 });
 
 test('I1, I4: the leader is killed while clients write: writes go on, each is done once, and it catches up when it is back', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const first = await cluster.leader();
   const [one = '', other = ''] = cluster.ids.filter((id) => id !== first);
   const written: string[] = [];

@@ -1,37 +1,23 @@
 /** I6: everything that waits on a node that is cut off from the majority learns of it, and goes on at another node. */
 import { spawn } from 'node:child_process';
-import { resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Client, connect, type QuorateError } from '../../../src/client/client.ts';
-import { CampaignCluster } from '../../support/faulty-cluster/cluster.ts';
 import { CampaignDirectory } from '../../support/faulty-cluster/directory.ts';
 import { Listening } from '../../support/api/listening.ts';
 import { HELD } from '../../support/faults/proxy.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
+import { startTestbed, stopTestbed } from '../../support/faulty-cluster/testbed.ts';
 
-const PROGRAM = resolve(import.meta.dirname, '../../../dist/cli/main.js');
 const JOB = 'job/7';
 const PATIENT = { timeoutMs: 120_000 };
 const ONCE = { ...PATIENT, retry: false };
 
 interface RaftView {
   readonly leader_id: string | null;
-}
-
-async function startCluster(): Promise<CampaignCluster> {
-  const cluster = await CampaignCluster.start({
-    nodes: 3,
-    network: 'proxy',
-    random: Math.random,
-    place: await CampaignDirectory.open(await temporaryFolder()),
-    program: PROGRAM,
-    hasDisks: false,
-    onEnd: () => undefined,
-  });
-  onTestFinished(async () => void (await cluster.stop()));
-  return cluster;
 }
 
 function raftOf(client: Client, group: string): Promise<RaftView> {
@@ -46,11 +32,8 @@ async function makeLeader(client: Client, to: string): Promise<void> {
 }
 
 /** Creates the group. @returns the ids of the nodes, with the leader of the group first */
-async function createGroup(cluster: CampaignCluster): Promise<readonly string[]> {
-  const client = connect(
-    cluster.nodes.map(({ httpUrl }) => httpUrl),
-    PATIENT,
-  );
+async function createGroup(cluster: ClusterProcesses): Promise<readonly string[]> {
+  const client = cluster.client();
   await client.groups.create({ id: JOB, kind: 'job' });
   await client.propose('acquire_lock', { name: 'before', owner: 'ann' }, { group: JOB });
   const leader = await until('the group is led', async () => (await raftOf(client, JOB)).leader_id);
@@ -100,12 +83,15 @@ function follow(urls: readonly string[]): { stdout: string; stderr: string } {
 }
 
 test.each(['leader', 'follower'])('waits end on a %s that is cut off', async (role) => {
-  const cluster = await startCluster();
-  await cluster.agreed();
+  const directory = await CampaignDirectory.open(await temporaryFolder());
+  const testbed = await startTestbed({ nodes: 3, network: 'proxy', directory });
+  onTestFinished(async () => void (await stopTestbed(testbed)));
+  const { cluster, network } = testbed;
+  await cluster.healthy();
   const byRole = await createGroup(cluster);
   const ids = role === 'leader' ? byRole : byRole.toReversed();
   const [lone = '', ...rest] = ids;
-  const [url = '', ...others] = ids.map((id) => cluster.node(id).httpUrl);
+  const [url = '', ...others] = ids.map((id) => cluster.node(id).url);
   const [here, majority] = [connect(url, PATIENT), connect(others, PATIENT)];
   await here.log.stats({ group: JOB });
   const groups = ['main', JOB];
@@ -121,8 +107,8 @@ test.each(['leader', 'follower'])('waits end on a %s that is cut off', async (ro
   expect(streams.map(({ closed }) => closed)).toEqual([undefined, undefined]);
 
   for (const id of rest) {
-    await cluster.network.ways.set(lone, id, HELD);
-    await cluster.network.ways.set(id, lone, HELD);
+    await network.ways.set(lone, id, HELD);
+    await network.ways.set(id, lone, HELD);
   }
   const noLeader = Array.from({ length: 4 }, () => 'no-leader');
   expect(await refusalsOfWaits(here)).toEqual(noLeader);
@@ -145,7 +131,7 @@ test.each(['leader', 'follower'])('waits end on a %s that is cut off', async (ro
   await until('the log is followed elsewhere', () => followed.stdout.includes('after-the-cut'));
   expect(followed.stderr).toContain(`${url}: this node has lost contact with the majority`);
 
-  await cluster.network.ways.heal();
+  await network.ways.heal();
   const again = here.subscribe({ after: 0, types: ['add_work'] });
   expect((await again.next()).value).toMatchObject({ subject: 'after-the-cut' });
   await again.return(undefined as never);

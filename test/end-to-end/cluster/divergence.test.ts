@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { DAMAGE_FILE, readDamageMark } from '../../../src/log/recovery/quarantine.ts';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 import { buildWithout, type Removal } from '../../support/processes/other-build.ts';
@@ -50,13 +51,13 @@ async function clusterWithOther(who: 'leader' | 'follower'): Promise<{
   readonly victim: string;
   readonly others: readonly string[];
 }> {
-  const project = await buildWithout(OTHER_RULE);
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const program = await buildWithout(OTHER_RULE);
+  const cluster = await startCluster(['a', 'b', 'c']);
   const first = await cluster.leader();
   const victim = cluster.ids.find((id) => id !== first)!;
   await cluster.node(victim).stop();
-  await cluster.start(victim, undefined, { project });
-  await cluster.isReady(victim);
+  await cluster.start(victim, undefined, { program });
+  await cluster.ready(victim);
   if (who === 'leader') await cluster.change(first, '/v1/raft/transfer', { to: victim });
   await until(`the ${who} is ${victim}`, async () => {
     const leader = await cluster.leader();

@@ -1,7 +1,7 @@
 /** A node that joins a busy cluster with a long log: what it is given, and that writes go on. */
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { Ledger } from '../../support/processes/ledger.ts';
 import { Load } from '../../support/processes/load.ts';
@@ -24,7 +24,7 @@ async function fill(url: string): Promise<void> {
 }
 
 test('a new node is given a snapshot under load, then all that lies below it, and writes go on meanwhile', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b');
+  const cluster = await startCluster(['a', 'b']);
   const leader = await cluster.leader();
   const { url } = cluster.node(leader);
   await fill(url);

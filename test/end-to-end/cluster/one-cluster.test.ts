@@ -1,10 +1,10 @@
 /** The first node of a grown cluster starts on an empty directory with its old settings. */
 import { describe, expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { launchNode, planCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { freePorts } from '../../support/processes/free-ports.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeProcess } from '../../support/processes/node-process.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -19,7 +19,7 @@ async function clusterWithoutFirstNode(shared: Settings = {}) {
     b: { CLUSTER_SECRET, ...shared, RAFT_PORT: b, JOIN },
     c: { CLUSTER_SECRET, ...shared, RAFT_PORT: c, JOIN },
   };
-  const cluster = await ClusterProcesses.none();
+  const cluster = await planCluster();
   const start = (...ids: readonly (keyof typeof settings)[]): Promise<unknown> =>
     Promise.all(ids.map((id) => cluster.start(id, settings[id])));
   await cluster.start('a', shared);
@@ -67,7 +67,7 @@ describe.each<[string, Settings]>([
     const { cluster, settings, start } = await clusterWithoutFirstNode(shared);
     await Promise.all([cluster.kill('b'), cluster.kill('c')]);
     await start('a');
-    await cluster.isReady('a');
+    await cluster.ready('a');
     await start('b', 'c');
     expect(await cluster.node('a').ended()).toMatchObject({ code: 78 });
     expect(cluster.node('a').output).toMatch(/began a second cluster: .* --join 127\.0\.0\.1:\d+/);
@@ -75,7 +75,7 @@ describe.each<[string, Settings]>([
 
     await cluster.stop();
     const directory = cluster.directory('a');
-    const again = NodeProcess.launch({ directory, nodeId: 'a', settings: settings.a });
+    const again = launchNode({ directory, nodeId: 'a', settings: settings.a });
     expect(await again.ended()).toMatchObject({ code: 78 });
     expect(again.output).toMatch(/began a second cluster/);
     expect(again.output).not.toMatch(/"listening"/);

@@ -1,7 +1,8 @@
 /** A node that was removed from the members and goes on running: what it is told, and that it is quiet. */
 import { expect, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 
@@ -30,7 +31,7 @@ async function looks(cluster: ClusterProcesses, id: string): Promise<number> {
 }
 
 test('a voter that is removed and goes on running says so, says what to do, and disturbs nobody', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const leader = await cluster.leader();
   const [gone = '', other = ''] = cluster.ids.filter((id) => id !== leader);
   await cluster.write(gone);
@@ -79,7 +80,7 @@ test('a voter that is removed and goes on running says so, says what to do, and 
 });
 
 test('a node that P2P_VOTERS leaves out stays a learner; removed, it stays away', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const PEERS = `a@127.0.0.1:1:${cluster.address('a').split(':')[1]}`;
   await cluster.start('h', { JOIN: cluster.address('a'), PEERS, P2P_VOTERS: 'a' });
   await until(
@@ -94,7 +95,7 @@ test('a node that P2P_VOTERS leaves out stays a learner; removed, it stays away'
 });
 
 test('a voter that becomes a learner still takes writes; removed, it does not go on believing in its leader', async () => {
-  const cluster = await ClusterProcesses.found('a');
+  const cluster = await startCluster(['a']);
   await cluster.start('b', { JOIN: cluster.address('a') });
   await until('b votes', async () => (await loop(cluster, 'b', 'joining')).status === 'stopped');
   await cluster.change('a', '/v1/voters', { voters: ['a'], learners: ['b'] });

@@ -2,18 +2,24 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { readNodeFile } from '../../../src/log/store/node-file.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { quorate } from '../../support/processes/quorate-command.ts';
-import { PROGRAM } from '../../support/processes/restartable-node.ts';
-import { SupervisedCluster } from '../../support/processes/supervised-cluster.ts';
+import { PROGRAM, quorate } from '../../support/processes/quorate-command.ts';
+import {
+  findFailures,
+  planSupervised,
+  runRollingRestart,
+  writeDuring,
+} from '../../support/processes/rolling-restart.ts';
 
 test('five supervised nodes are restarted one by one, and every write is acknowledged and kept', async () => {
   const folder = await temporaryFolder();
-  const settings = ['RAFT_ELECTION=1s'];
-  const cluster = await SupervisedCluster.prepare({ folder, program: PROGRAM, size: 5, settings });
+  const cluster = await planSupervised(folder, 5, PROGRAM, ['RAFT_ELECTION=1s']);
   onTestFinished(async () => void (await cluster.stop()));
-  await cluster.start();
-  const before = await cluster.pids();
+  await cluster.startAll();
+  const readPids = () =>
+    Promise.all(cluster.nodes.map(async ({ directory }) => (await readNodeFile(directory))?.pid));
+  const before = await readPids();
 
   const failed = await quorate('rolling-restart', '--url', cluster.urls[0]!, '--command', 'exit 3');
   expect(failed).toMatchObject({
@@ -23,18 +29,18 @@ test('five supervised nodes are restarted one by one, and every write is acknowl
     ),
   });
 
-  const restarting = cluster.restart();
-  const writes = await cluster.writeDuring(restarting, 50);
+  const restarting = runRollingRestart(cluster, folder, PROGRAM);
+  const writes = await writeDuring(cluster, restarting, 50);
   expect(await restarting).toMatchObject({
     code: 0,
     stdout: 'restarted 5 of 5\n',
     stderr: expect.stringContaining('handed leadership over'),
   });
   expect(writes.length).toBeGreaterThan(10);
-  expect(await cluster.failuresOf(writes)).toEqual([]);
-  expect((await cluster.pids()).filter((pid) => before.includes(pid))).toEqual([]);
+  expect(await findFailures(cluster, writes)).toEqual([]);
+  expect((await readPids()).filter((pid) => before.includes(pid))).toEqual([]);
 
-  expect(await cluster.stop()).toEqual([0, 0, 0, 0, 0]);
+  expect((await cluster.stop()).map(({ code }) => code)).toEqual([0, 0, 0, 0, 0]);
   const log = await readFile(join(folder, 'node-1.log'), 'utf8');
   expect(log.match(/supervise: started the node/g)).toHaveLength(2);
 });

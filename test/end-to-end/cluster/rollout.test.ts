@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { planCluster } from '../../support/processes/fixtures.ts';
 import { audited, Ledger, logged, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
 import type { NodeProcess } from '../../support/processes/node-process.ts';
@@ -56,7 +57,7 @@ class Rollout {
     await this.cluster.start(id, undefined, { under });
     const node = this.cluster.node(id);
     this.#lives.push({ id, node });
-    await this.cluster.isReady(id);
+    await this.cluster.ready(id);
     await this.#loads.get(id)?.stop();
     const load = await Load.start(node.url, { ledger: this.ledger, http: 2, pipelined: 0 });
     load.ease(PAUSE_MS);
@@ -143,7 +144,7 @@ function statusIn({ SWIM_ENABLED, MEMBERSHIP_MODE, RAFT_ENABLED, CONSENSUS_MODE 
 }
 
 test('the five phases, forwards and back, and the rollback lose nothing, and no term has two leaders', async () => {
-  const rollout = new Rollout(await ClusterProcesses.planned(...IDS));
+  const rollout = new Rollout(await planCluster(IDS));
   const { cluster, ledger } = rollout;
   await rollout.killAndStartAll(BASELINE);
   for (const phase of [SWIM_HYBRID, SWIM_PRIMARY, RAFT_HYBRID, FULL])

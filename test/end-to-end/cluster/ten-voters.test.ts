@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 
 const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j'];
 
 test('ten voters found a cluster and a group; six of them suffice, and five do not', async () => {
-  const cluster = await ClusterProcesses.foundWith({ CONSENSUS_MODE: 'bully' }, ...IDS);
+  const cluster = await startCluster(IDS, { settings: { CONSENSUS_MODE: 'bully' } });
   const client = connect(cluster.node('a').url, { timeoutMs: 120_000 });
   expect((await cluster.members('a')).voters).toEqual(IDS);
   await cluster.change('a', '/v1/voters', { voters: IDS.slice(0, 9), learners: ['j'] });

@@ -2,8 +2,9 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../support/processes/free-ports.ts';
+import { planCluster } from '../../support/processes/fixtures.ts';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
 
 const CLEAN = { code: 0, signal: null };
@@ -53,7 +54,7 @@ async function startedWith(
   settings: ReadonlyMap<string, Settings>,
   more: (id: string) => Settings,
 ): Promise<ClusterProcesses> {
-  const cluster = await ClusterProcesses.none();
+  const cluster = await planCluster();
   await Promise.all([...settings].map(([id, its]) => cluster.start(id, { ...its, ...more(id) })));
   return cluster;
 }
@@ -64,14 +65,14 @@ async function goesOnWithoutItsLeader(
   settingsOf: (id: string) => Settings,
 ): Promise<void> {
   const { ids } = cluster;
-  await Promise.all(ids.map((id) => cluster.isReady(id)));
+  await Promise.all(ids.map((id) => cluster.ready(id)));
   const written = await Promise.all(ids.map((id) => cluster.write(id)));
   const leader = await cluster.leader();
   await cluster.kill(leader);
   const survivor = ids.find((id) => id !== leader)!;
   written.push(await cluster.write(survivor));
   await cluster.start(leader, settingsOf(leader));
-  await cluster.isReady(leader);
+  await cluster.ready(leader);
   for (const id of ids) for (const work of written) expect(await cluster.reads(id, work)).toBe(200);
   await cluster.agreed();
 }
@@ -105,7 +106,7 @@ test('three nodes that reach each other by nothing but websockets on their HTTP 
 test('a node that stops keeps the websockets other nodes came by until it has handed over, and then lets go of them', async () => {
   const settings = await byWebsocket('a', 'b', 'c');
   const cluster = await startedWith(settings, () => ({ RAFT_ELECTION: '5s' }));
-  await Promise.all(cluster.ids.map((id) => cluster.isReady(id)));
+  await Promise.all(cluster.ids.map((id) => cluster.ready(id)));
   const leader = await cluster.leader();
   expect(await cluster.node(leader).stop()).toEqual(CLEAN);
   const next = await until('another leads', async () => {

@@ -4,7 +4,8 @@
  */
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 
@@ -26,7 +27,7 @@ async function voterConfigOf(cluster: ClusterProcesses, id: string): Promise<unk
 }
 
 test('settings that name other voters than the log are warned of once at the start, and shown', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const all = ['a', 'b', 'c'];
   expect(await voterConfigOf(cluster, 'a')).toMatchObject({
     said: all,
@@ -41,7 +42,7 @@ test('settings that name other voters than the log are warned of once at the sta
     cluster.node('a').output.match(/"level":40.*voters_of_settings_differ_from_log/g)?.length ?? 0;
   await until('it is warned of', () => Promise.resolve(warnings() > 0));
   await cluster.start('b');
-  await cluster.isReady('a');
+  await cluster.ready('a');
   const shown = await until('it knows the voters', async () => {
     const config = (await voterConfigOf(cluster, 'a')) as { readonly matches: boolean } | null;
     return config?.matches === false && config;
@@ -60,7 +61,7 @@ test('settings that name other voters than the log are warned of once at the sta
   // Whoever was told of nobody is not warned.
   await cluster.node('b').stop();
   await cluster.start('b', {});
-  await cluster.isReady('b');
+  await cluster.ready('b');
   expect(await voterConfigOf(cluster, 'b')).toBeNull();
   expect(cluster.node('b').output).not.toMatch(/voters_of_settings/);
 });

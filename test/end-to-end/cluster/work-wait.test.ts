@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 
 test('waits at the leader and at a follower outlast the death of the leader', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const leader = await cluster.leader();
   const others = cluster.ids.filter((id) => id !== leader).map((id) => cluster.node(id).url);
   const { work } = connect(others);

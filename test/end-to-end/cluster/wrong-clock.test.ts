@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 
@@ -16,10 +17,10 @@ async function clockOf(cluster: ClusterProcesses, id: string) {
 }
 
 test('a clock that is an hour ahead is warned of once and shown, and its node does not stay the leader', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   await cluster.node('c').stop();
   await cluster.start('c', undefined, { under: UNDER });
-  await cluster.isReady('c');
+  await cluster.ready('c');
   const shown = await until('c knows', async () => {
     const clock = await clockOf(cluster, 'c');
     return clock.is_off && clock.heard === 2 && clock;

@@ -3,19 +3,19 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../support/folder.ts';
 import { Ledger } from '../../support/processes/ledger.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { Load } from '../../support/processes/load.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 import { buildWithout, SYNC } from '../../support/processes/other-build.ts';
 import { type Acknowledgement, acknowledgements, traceOf, tracer } from './trace.ts';
 
 const ANSWERS = 300;
 
-async function traced(project?: string): Promise<readonly Acknowledgement[]> {
+async function traced(program?: string): Promise<readonly Acknowledgement[]> {
   const directory = join(await temporaryFolder(), 'data');
   const trace = await tracer();
-  const build = project === undefined ? {} : { project };
-  const node = await NodeProcess.start({ directory, under: trace.under, ...build });
+  const build = program === undefined ? {} : { program };
+  const node = await startNode({ directory, under: trace.under, ...build });
   const load = await Load.start(node.url, { ledger: new Ledger(), http: 3, pipelined: 0 });
   await load.reaches(ANSWERS);
   await load.stop();

@@ -13,8 +13,8 @@ import {
   NO_BREACHES,
   NO_LOG_BREACHES,
 } from '../../support/processes/ledger.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 import { digestOf, offlineDigest } from '../../support/processes/digest.ts';
 
 /** Two nodes at a time, each with half of the kills: most of a round is waiting. */
@@ -32,7 +32,7 @@ async function killedAgainAndAgain(nodeId: string): Promise<number> {
   const ledger = new Ledger();
   let checked = 0;
   for (let round = 0; round < ROUNDS_EACH; round += 1) {
-    const node = await NodeProcess.start({ directory, nodeId });
+    const node = await startNode({ directory, nodeId });
     const breaches = await auditedLog(node.url, ledger, checked);
     expect(breaches, `${nodeId} after ${round} kills`).toEqual(NO_LOG_BREACHES);
     checked = ledger.head;
@@ -51,7 +51,7 @@ async function expectWhole(
   { directory, nodeId }: { readonly directory: string; readonly nodeId: string },
   ledger: Ledger,
 ): Promise<void> {
-  const node = await NodeProcess.start({ directory, nodeId });
+  const node = await startNode({ directory, nodeId });
   await resolveDoubts(node.url, ledger);
   expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
   const live = await digestOf(node.url);

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../support/folder.ts';
 import { audited, doubledIn, Ledger, logged, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { Load } from '../../support/processes/load.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 
 test('an audit finds what is lost, what is different, what is there twice and what had no effect', async () => {
-  const node = await NodeProcess.start({ directory: join(await temporaryFolder(), 'data') });
+  const node = await startNode({ directory: join(await temporaryFolder(), 'data') });
   const ledger = new Ledger();
   const load = await Load.start(node.url, { ledger, http: 2, pipelined: 4 });
   await load.reaches(50);

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { random } from '../../seed.ts';
 import { Ext4Image } from './ext4-image.ts';
 import { audited, type Breaches, Ledger } from '../../support/processes/ledger.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { Load } from '../../support/processes/load.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeOptions, NodeProcess } from '../../support/processes/node-process.ts';
 
 /** Room for a LevelDB with its log, and quick to copy. */
 const DISK_MEBIBYTES = 64;
@@ -16,21 +17,21 @@ export class PoweredNode {
   readonly #disk: Ext4Image;
   readonly #node: NodeProcess;
   readonly #ledger = new Ledger();
-  readonly #project: string | undefined;
+  readonly #program: string | undefined;
 
-  private constructor(disk: Ext4Image, node: NodeProcess, project: string | undefined) {
+  private constructor(disk: Ext4Image, node: NodeProcess, program: string | undefined) {
     this.#disk = disk;
     this.#node = node;
-    this.#project = project;
+    this.#program = program;
   }
 
-  /** A node on a disk of its own. `project`: the build to run, if not this one. */
-  static async start(project?: string): Promise<PoweredNode> {
+  /** A node on a disk of its own. `program`: the build to run, if not this one. */
+  static async start(program?: string): Promise<PoweredNode> {
     const disk = await Ext4Image.create(DISK_MEBIBYTES);
-    const node = await NodeProcess.start(onDisk(disk, project));
+    const node = await startNode(onDisk(disk, program));
     // The node has started long ago when the power fails; only what it does from now on is in question.
     await disk.sync();
-    return new PoweredNode(disk, node, project);
+    return new PoweredNode(disk, node, program);
   }
 
   /** One round: load, a cut at a moment nobody chose, and what a node on the disk after the cut breaks. */
@@ -54,7 +55,7 @@ export class PoweredNode {
   async #examined(disk: Ext4Image, promised: Ledger): Promise<Breaches> {
     // On a machine whose power failed nobody serves the directory any more; here the original still runs.
     await rm(join(disk.directory, 'data', 'node.json'), { force: true });
-    const node = await NodeProcess.start(onDisk(disk, this.#project));
+    const node = await startNode(onDisk(disk, this.#program));
     const breaches = await audited(node.url, promised);
     await node.kill();
     await disk.remove();
@@ -62,10 +63,7 @@ export class PoweredNode {
   }
 }
 
-function onDisk(
-  { directory }: Ext4Image,
-  project: string | undefined,
-): Parameters<typeof NodeProcess.start>[0] {
+function onDisk({ directory }: Ext4Image, program: string | undefined): NodeOptions {
   const data = { directory: join(directory, 'data') };
-  return project === undefined ? data : { ...data, project };
+  return program === undefined ? data : { ...data, program };
 }

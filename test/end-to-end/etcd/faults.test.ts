@@ -4,16 +4,17 @@ import { connect, type QuorateError } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { Audience } from '../../support/etcd/audience.ts';
 import { connectWith } from '../../support/etcd/connect.ts';
-import { NODE_IDS, NodesOnEtcd } from '../../support/etcd/nodes-on-etcd.ts';
+import { NODE_IDS, startOnEtcd } from '../../support/etcd/nodes-on-etcd.ts';
 import { RealEtcd } from '../../support/etcd/real-etcd.ts';
 import { HELD, Link } from '../../support/faults/proxy.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 
 const MIB = 1024 * 1024;
 
 interface Scene {
   readonly etcd: RealEtcd;
-  readonly nodes: NodesOnEtcd;
+  readonly cluster: ClusterProcesses;
   readonly audience: Audience;
   /** One proxy for each member of etcd, which all nodes use. */
   readonly links: readonly Link[];
@@ -26,8 +27,8 @@ async function startScene(etcd: RealEtcd, settings = {}): Promise<Scene> {
   const links = await Promise.all(targets.map((target) => Link.open(target)));
   for (const link of links) onTestFinished(() => link.close());
   const ETCD_ENDPOINTS = links.map(({ port }) => `127.0.0.1:${port}`).join();
-  const nodes = await NodesOnEtcd.start({ ETCD_ENDPOINTS, ...settings });
-  return { etcd, nodes, links, audience: await Audience.of(nodes.cluster) };
+  const cluster = await startOnEtcd({ ETCD_ENDPOINTS, ...settings });
+  return { etcd, cluster, links, audience: await Audience.of(cluster) };
 }
 
 async function survive(scene: Scene, faults: Readonly<Record<string, Fault>>): Promise<void> {
@@ -36,11 +37,11 @@ async function survive(scene: Scene, faults: Readonly<Record<string, Fault>>): P
     await fault(scene);
     await scene.audience.progress(name);
   }
-  expect(scene.nodes.cluster.ids).toEqual(NODE_IDS);
+  expect(scene.cluster.ids).toEqual(NODE_IDS);
   await scene.audience.judge();
 }
 
-async function successorOf(leader: string, { cluster }: NodesOnEtcd): Promise<void> {
+async function successorOf(leader: string, cluster: ClusterProcesses): Promise<void> {
   const witness = NODE_IDS.find((id) => id !== leader)!;
   await until(`another node than ${leader} leads`, async () => {
     const { leader: now } = await cluster.members(witness);
@@ -49,31 +50,31 @@ async function successorOf(leader: string, { cluster }: NodesOnEtcd): Promise<vo
 }
 
 /** The node returns after etcd has discarded the revisions that it missed. */
-const killLeaderAndCompact: Fault = async ({ nodes, audience, etcd }) => {
-  const leader = await nodes.cluster.leader();
-  await nodes.cluster.kill(leader);
-  await successorOf(leader, nodes);
+const killLeaderAndCompact: Fault = async ({ cluster, audience, etcd }) => {
+  const leader = await cluster.leader();
+  await cluster.kill(leader);
+  await successorOf(leader, cluster);
   await audience.progress('the election');
   await etcd.compact();
-  await nodes.startAll();
+  await cluster.startAll();
 };
 
 /** The thawed node believes that it leads, and has requests waiting. */
-const freezeLeader: Fault = async ({ nodes }) => {
-  const leader = await nodes.cluster.leader();
-  await nodes.cluster.node(leader).freeze();
-  await successorOf(leader, nodes);
-  await nodes.cluster.write(NODE_IDS.find((id) => id !== leader)!);
-  nodes.cluster.node(leader).thaw();
+const freezeLeader: Fault = async ({ cluster }) => {
+  const leader = await cluster.leader();
+  await cluster.node(leader).freeze();
+  await successorOf(leader, cluster);
+  await cluster.write(NODE_IDS.find((id) => id !== leader)!);
+  cluster.node(leader).thaw();
 };
 
 /** etcd applies transactions whose answers never arrive. */
-const loseAnswers: Fault = async ({ etcd, nodes, links }) => {
+const loseAnswers: Fault = async ({ etcd, cluster, links }) => {
   const written: string[] = [];
   for (const id of NODE_IDS) {
     const before = await etcd.revision();
     for (const link of links) link.set('back', HELD);
-    const writing = nodes.cluster.write(id);
+    const writing = cluster.write(id);
     await until('etcd has applied a write', async () => (await etcd.revision()) > before);
     for (const link of links) link.reset();
     for (const link of links) link.heal();
@@ -81,7 +82,7 @@ const loseAnswers: Fault = async ({ etcd, nodes, links }) => {
   }
   const subject = written.map((id) => `work:${id}`);
   const range = { types: ['add_work'], subject };
-  const { items } = await nodes.client.log.read(range, { consistency: 'linearizable' });
+  const { items } = await cluster.client().log.read(range, { consistency: 'linearizable' });
   const applied = items.filter(({ outcome }) => outcome === 'applied');
   expect(applied.map((entry) => entry.subject)).toEqual(written);
 };
@@ -100,7 +101,7 @@ const freezeEtcdLeader: Fault = async ({ etcd, audience }) => {
 };
 
 /** Expects that no node acknowledges a write or answers a linearizable read. */
-async function expectOutage({ cluster }: NodesOnEtcd): Promise<void> {
+async function expectOutage(cluster: ClusterProcesses): Promise<void> {
   const calls = NODE_IDS.flatMap((id) => {
     const { locks } = connect(cluster.node(id).url, { timeoutMs: 1_000 });
     return [locks.acquire(`outage-${id}`, { owner: id }), locks.get('outage')];
@@ -127,26 +128,26 @@ async function expectAdvice(url: string): Promise<void> {
   expect(stdout).not.toMatch(/majority|recover/);
 }
 
-const restartEtcd: Fault = async ({ etcd, nodes }) => {
+const restartEtcd: Fault = async ({ etcd, cluster }) => {
   await etcd.kill();
-  await expectOutage(nodes);
-  await expectAdvice(nodes.cluster.node('node-1').url);
+  await expectOutage(cluster);
+  await expectAdvice(cluster.node('node-1').url);
   await etcd.resume();
 };
 
-const freezeEtcd: Fault = async ({ etcd, nodes }) => {
+const freezeEtcd: Fault = async ({ etcd, cluster }) => {
   await etcd.members[0]!.process.freeze();
-  await expectOutage(nodes);
+  await expectOutage(cluster);
   etcd.members[0]!.process.thaw();
 };
 
 /** Together they exceed the default limits of gRPC, for a node that reads them at once. */
-const sendLargestCommands: Fault = async ({ nodes }) => {
-  const leader = await nodes.cluster.leader();
-  const late = nodes.cluster.node(NODE_IDS.find((id) => id !== leader)!);
+const sendLargestCommands: Fault = async ({ cluster }) => {
+  const leader = await cluster.leader();
+  const late = cluster.node(NODE_IDS.find((id) => id !== leader)!);
   const config = { text: 'x'.repeat(MIB - 2_000) };
   await late.freeze();
-  const { work } = connect(nodes.cluster.node(leader).url, { timeoutMs: 120_000 });
+  const { work } = connect(cluster.node(leader).url, { timeoutMs: 120_000 });
   const added = await Promise.all([1, 2, 3, 4, 5].map(() => work.add({ queue: 'large', config })));
   late.thaw();
   const read = await connect(late.url, { timeoutMs: 120_000 }).work.get(added[4]!.work_id);
@@ -160,16 +161,14 @@ function unreadinessOf(url: string): Promise<string> {
 }
 
 /** Another user fills etcd until it raises NOSPACE. An operator then frees the space. */
-const fillEtcd: Fault = async ({ etcd, nodes }) => {
+const fillEtcd: Fault = async ({ etcd, cluster }) => {
   const store = await connectWith({ ETCD_ENDPOINTS: etcd.endpoints });
   const put = { kind: 'put', key: '/other/ballast', value: Buffer.alloc(MIB) } as const;
   const fill = () => store.txn({ conditions: [], success: [put], failure: [] }).then(() => false);
   await until('etcd is full', () => fill().catch(({ kind }) => kind === 'no_space'));
   for (const id of NODE_IDS)
-    await expect
-      .poll(() => unreadinessOf(nodes.cluster.node(id).url))
-      .toContain('etcdctl alarm disarm');
-  const { url } = nodes.cluster.node('node-1');
+    await expect.poll(() => unreadinessOf(cluster.node(id).url)).toContain('etcdctl alarm disarm');
+  const { url } = cluster.node('node-1');
   const { work, cluster: node } = connect(url);
   await expectAlert(url, 'etcd-full');
   // A full etcd grants no lease. If a busy machine lets the leader's lease end now, nobody leads until there is space.
@@ -183,7 +182,7 @@ const fillEtcd: Fault = async ({ etcd, nodes }) => {
   await etcd.compact();
   await etcd.ctl('defrag');
   await etcd.ctl('alarm', 'disarm');
-  await nodes.client.work.add({});
+  await cluster.client().work.add({});
 };
 
 test('on three members of etcd, leaders of both systems are killed and frozen, and answers are lost', async () => {

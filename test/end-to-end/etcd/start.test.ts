@@ -6,17 +6,19 @@ import { connect } from '../../../src/client/client.ts';
 import type { Settings } from '../../support/etcd/connect.ts';
 import { startSecured } from '../../support/etcd/secured-etcd.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { ClusterCommand, isAlive } from '../../support/processes/cluster-command.ts';
+import { readRows, runClusterCommand } from '../../support/processes/cluster-command.ts';
+import { launchNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
+import { isRunning } from '../../support/processes/is-running.ts';
 import { freePorts } from '../../support/processes/free-ports.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
-import { PROGRAM } from '../../support/processes/restartable-node.ts';
+import type { NodeProcess } from '../../support/processes/node-process.ts';
 
 const PATIENT = { timeoutMs: 120_000 };
 
 async function launch(settings: Settings): Promise<NodeProcess> {
   const directory = await temporaryFolder();
   const mode = { CONSENSUS_MODE: 'etcd', RAFT_PORT: '0' };
-  return NodeProcess.launch({ directory, settings: { ...mode, ...settings } });
+  return launchNode({ directory, settings: { ...mode, ...settings } });
 }
 
 async function expectEnd(node: NodeProcess, code: number, message: string): Promise<void> {
@@ -46,16 +48,16 @@ test('a node works with a certificate and a password, and names a wrong one or a
 test('quorate cluster --etcd keeps its data between runs, and stops its etcd', async () => {
   const folder = await temporaryFolder();
   for (const before of [[], ['item-0']]) {
-    const command = new ClusterCommand('--etcd', '--dir', folder, '-o', 'json');
-    const client = connect((await command.rows())[0]!.url, PATIENT);
+    const command = runClusterCommand('--etcd', '--dir', folder, '-o', 'json');
+    const client = connect((await readRows(command))[0]!.url, PATIENT);
     expect((await client.work.list()).items.map(({ work_id }) => work_id)).toEqual(before);
     await client.work.add({ work_id: `item-${before.length}` });
     expect(await client.cluster.status()).toMatchObject({ group: { engine: 'etcd' } });
-    const { etcd } = JSON.parse(command.out) as { etcd: { pid: number } };
-    expect(isAlive(etcd.pid)).toBe(true);
+    const { etcd } = JSON.parse(command.out()) as { etcd: { pid: number } };
+    expect(isRunning(etcd.pid)).toBe(true);
     command.child.kill('SIGINT');
-    expect(await command.ended(), command.err).toBe(0);
-    expect(isAlive(etcd.pid)).toBe(false);
+    expect(await command.ended, command.err()).toBe(0);
+    expect(isRunning(etcd.pid)).toBe(false);
   }
 });
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { onTestFinished } from 'vitest';
 import type { Client } from '../../../src/client/client.ts';
 import type { MembershipEvent } from '../../../src/projections/nodes/nodes.ts';
-import { PROGRAM } from '../../support/processes/restartable-node.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 import { withoutSuspicions } from '../../support/suspicions.ts';
 
 export function startAgent(words: readonly string[], under: readonly string[] = []) {

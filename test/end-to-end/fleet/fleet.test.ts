@@ -6,9 +6,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { type Client, connect, type LogEntry } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 const WORKERS = 20;
 const KILLED = 5;
 /** Twenty processes that start on a busy machine. */
@@ -17,7 +17,7 @@ const PATIENCE_MS = 600_000;
 function startWorker(url: string, name: string, go: string): ChildProcess {
   const words = ['worker', '--url', url, '--as', name, '--grace', '1s', '--'];
   const command = ['sh', '-c', `while [ ! -e ${go} ]; do sleep 0.5; done`];
-  const worker = spawn(process.execPath, [MAIN, ...words, ...command], { stdio: 'ignore' });
+  const worker = spawn(process.execPath, [PROGRAM, ...words, ...command], { stdio: 'ignore' });
   onTestFinished(() => void worker.kill('SIGTERM'));
   return worker;
 }
@@ -35,7 +35,7 @@ test('the work of five workers that are killed goes to the others, and ends exac
   const folder = await temporaryFolder();
   const go = join(folder, 'go');
   const settings = { P2P_HEARTBEAT_INTERVAL: '2s', PEER_TIMEOUT: '15s' };
-  const { url } = await NodeProcess.start({ directory: join(folder, 'node'), settings });
+  const { url } = await startNode({ directory: join(folder, 'node'), settings });
   const quorate = connect(url, { timeoutMs: 120_000 });
   const names = Array.from({ length: WORKERS }, (_, place) => `gpu-${place + 1}`);
   const ids = names.map((_, place) => `w${place + 1}`);

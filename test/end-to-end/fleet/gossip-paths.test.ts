@@ -7,12 +7,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { drawTokens, writeTokens } from '../../support/processes/tokens.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { NetworkNamespaces } from '../../support/faults/namespaces.ts';
 import { aliveMembers, loggedEvents, startAgent } from './agent-process.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 import { tool } from '../../support/processes/tool.ts';
 
 const VOTERS = ['n1', 'n2', 'n3'];
@@ -66,7 +66,7 @@ test.skipIf(lacks('network namespaces'))(
     };
     await Promise.all(
       VOTERS.map((id) =>
-        NodeProcess.start({
+        startNode({
           directory: join(folder, id),
           nodeId: id,
           under: network.under(id),

@@ -5,11 +5,10 @@ import { connect as dial } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { aliveMembers, loggedEvents, startAgent } from './agent-process.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster, startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { freePorts } from '../../support/processes/free-ports.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const SECRET = 'the-secret-of-this-cluster';
 const QUICK = { P2P_HEARTBEAT_INTERVAL: '500ms', PEER_TIMEOUT: '8s' };
@@ -21,7 +20,7 @@ function get(quorate: Client, path: string): Promise<Record<string, Record<strin
 
 test('agents join by their heartbeats; a killed one is logged dead, a stopped one has left', async () => {
   const settings = { ...QUICK, MEMBERSHIP_MODE: 'swim', CLUSTER_SECRET: SECRET };
-  const cluster = await ClusterProcesses.foundWith(settings, 'n1', 'n2', 'n3');
+  const cluster = await startCluster(['n1', 'n2', 'n3'], { settings });
   const { url } = cluster.node('n1');
   const quorate = connect(url, PATIENT);
   const [killed, stopped] = ['gpu-1', 'gpu-2'].map((name) =>
@@ -63,7 +62,7 @@ test('a node whose port is taken says so and uses heartbeats; then it gossips, a
     SWIM_PORT: String(port),
     SWIM_GOSSIP_INTERVAL: '1',
   };
-  const node = await NodeProcess.start({ directory: await temporaryFolder(), settings });
+  const node = await startNode({ directory: await temporaryFolder(), settings });
   const quorate = connect(node.url, PATIENT);
   await until('it complains', () => node.output.includes('gossip_not_started'));
   expect(await get(quorate, '/swim/status')).toMatchObject({
@@ -121,7 +120,7 @@ test('a running agent follows its node into gossip, to a new key, and out again'
   const quorate = connect(url, PATIENT);
   startAgent(['--join', url, '--as', 'gpu-1', '--swim-port', String(swimPort)]);
   const start = (more: object) =>
-    NodeProcess.start({ directory, settings: { ...QUICK, P2P_PORT: String(port), ...more } });
+    startNode({ directory, settings: { ...QUICK, P2P_PORT: String(port), ...more } });
   for (const MEMBERSHIP_MODE of ['hybrid', 'swim']) {
     const node = await start({ MEMBERSHIP_MODE });
     await until('both gossip', async () => (await aliveMembers(quorate)).length === 2);

@@ -9,9 +9,9 @@ import { type Client, connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { gpuMachine, smiScript } from '../../support/nvidia-smi.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 const CARD = { usage: '60, 20000, 80000' };
 
 /** Records its GPUs, and runs until the file `go` exists or its folder is gone. It ignores SIGTERM. */
@@ -26,7 +26,7 @@ let env: NodeJS.ProcessEnv;
 
 beforeEach(async () => {
   folder = await temporaryFolder();
-  ({ url } = await NodeProcess.start({ directory: join(folder, 'data') }));
+  ({ url } = await startNode({ directory: join(folder, 'data') }));
   quorate = connect(url);
   const machine = await gpuMachine(smiScript([CARD, CARD, CARD, CARD]));
   env = { ...machine, PATH: `${machine.PATH}:${process.env['PATH']}`, XDG_STATE_HOME: folder };
@@ -38,7 +38,7 @@ interface Started {
 }
 
 function start(...words: readonly string[]): Started {
-  const child = spawn(process.execPath, [MAIN, ...words], { cwd: folder, env });
+  const child = spawn(process.execPath, [PROGRAM, ...words], { cwd: folder, env });
   const started = { child, said: '' };
   child.stderr.on('data', (data: Buffer) => (started.said += data.toString()));
   onTestFinished(async () => {

@@ -8,9 +8,9 @@ import { type Client, connect } from '../../../src/client/client.ts';
 import { serveUpgradedNode } from '../../client/served.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 import { isRunning } from '../../support/processes/is-running.ts';
-import { PROGRAM } from '../../support/processes/restartable-node.ts';
 
 /** Prints the pids of a shell and of an orphan in a session of its own. Both ignore SIGTERM. */
 const STUBBORN = `trap '' TERM; (setsid sleep 300 >/dev/null 2>&1 & echo "pid $!"); echo "pid $$ ready"; read line`;
@@ -139,7 +139,7 @@ test('the command is stopped if somebody else releases the lock', async () => {
 });
 
 test('the holder and the order of the waiters survive the death of the leader', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const leader = await cluster.leader();
   const urls = [leader, ...cluster.ids.filter((id) => id !== leader)].map(
     (id) => cluster.node(id).url,

@@ -9,9 +9,8 @@ import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { Link } from '../../support/faults/proxy.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
-import { quorate } from '../../support/processes/quorate-command.ts';
-import { PROGRAM } from '../../support/processes/restartable-node.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
+import { PROGRAM, quorate } from '../../support/processes/quorate-command.ts';
 import { loggedEvents, startAgent } from './agent-process.ts';
 
 const ADMIN = 'the-token-of-the-admin';
@@ -65,7 +64,7 @@ test('a worker and an agent need no more than the token of their machine', async
     P2P_HEARTBEAT_INTERVAL: '1s',
     PEER_TIMEOUT: '4s',
   };
-  const cluster = await ClusterProcesses.foundWith(settings, 'a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c'], { settings });
   const urls = cluster.ids.map((id) => cluster.node(id).url);
   const admin = connect(urls, { token: ADMIN, timeoutMs: 120_000 });
   const left = (file: string) => until(file, () => existsSync(join(folder, file)));

@@ -7,12 +7,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until, within } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
-import { quorate } from '../../support/processes/quorate-command.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
+import { PROGRAM, quorate } from '../../support/processes/quorate-command.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
 import { smallDisk } from '../storage/tmpfs.ts';
-
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 
 /** The first attempt waits for a file, and then fails. */
 const SCRIPT = String.raw`
@@ -28,7 +26,7 @@ sys.exit(attempt == "1")
 `;
 
 function start(...words: readonly string[]) {
-  const child = spawn(process.execPath, [MAIN, ...words], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [PROGRAM, ...words], { stdio: ['ignore', 'pipe', 'pipe'] });
   const started = { child, out: '', err: '', closed: once(child, 'close') };
   child.stdout.on('data', (text) => (started.out += String(text)));
   child.stderr.on('data', (text) => (started.err += String(text)));
@@ -37,7 +35,7 @@ function start(...words: readonly string[]) {
 }
 
 test('output is followed across the death of the leader and into the next attempt, and survives the worker', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const folder = await temporaryFolder();
   const leader = await cluster.leader();
   const ids = [leader, ...cluster.ids.filter((id) => id !== leader)];
@@ -71,7 +69,7 @@ test('output is followed across the death of the leader and into the next attemp
 });
 
 test('a disk that fills up costs output, and not the job', async () => {
-  const cluster = await ClusterProcesses.found('a');
+  const cluster = await startCluster(['a']);
   const disk = await smallDisk(1);
   const { url } = cluster.node('a');
   const script = `echo first; yes ${'x'.repeat(99)} | head -n 30000; echo '{"done": true}'`;

@@ -13,8 +13,8 @@ import { ChildUnderTest } from '../../support/faults/processes.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { startProxy } from '../../support/forward-proxy.ts';
 import { freePorts } from '../../support/processes/free-ports.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
-import { PROGRAM } from '../../support/processes/restartable-node.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 import { KEY, Receiver, SECRET } from '../../webhooks/receiver.ts';
 
 const credentials = 'ann:s3cret';
@@ -63,7 +63,7 @@ async function run(words: readonly string[], variables: Record<string, string>) 
 test('command line and worker reach an HTTPS node through an HTTPS proxy', async () => {
   const folder = await temporaryFolder();
   const { certFile, secured } = await makeAuthority(folder);
-  const node = await NodeProcess.start({ directory: join(folder, 'data') });
+  const node = await startNode({ directory: join(folder, 'data') });
   const proxy = await startProxy(await secured(portOf(node)), { credentials });
   const [closed] = await freePorts(1);
   const env = {
@@ -84,7 +84,7 @@ test('command line and worker reach an HTTPS node through an HTTPS proxy', async
 
 test('a proxy that is down is named, and is ignored for exempt hosts or unless enabled', async () => {
   const directory = await temporaryFolder();
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   const proxy = `127.0.0.1:${(await freePorts(1))[0]}`;
   const env = { QUORATE_URL: node.url, HTTP_PROXY: `http://${credentials}@${proxy}` };
   const named = `the proxy http://${proxy} in HTTP_PROXY cannot be used (ECONNREFUSED)`;
@@ -106,7 +106,7 @@ test('a node delivers a webhook over HTTPS through a proxy', async () => {
   const { certFile, secured } = await makeAuthority(folder);
   const receiver = await Receiver.up();
   const proxy = await startProxy(await secured(receiver.port), { credentials });
-  const node = await NodeProcess.start({
+  const node = await startNode({
     directory: join(folder, 'data'),
     settings: { WEBHOOK_KEY: KEY, WEBHOOK_ALLOW: '127.0.0.1' },
     under: [

@@ -6,21 +6,21 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connect, type WorkItem } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 const PATIENCE_MS = 120_000;
 
 test('the item of a killed worker is offered again, and that of the worker beside it is not', async () => {
   const folder = await temporaryFolder();
   const go = join(folder, 'go');
   const settings = { P2P_HEARTBEAT_INTERVAL: '1s', PEER_TIMEOUT: '8s' };
-  const { url } = await NodeProcess.start({ directory: join(folder, 'node'), settings });
+  const { url } = await startNode({ directory: join(folder, 'node'), settings });
   const quorate = connect(url);
   const start = (): ChildProcess => {
     const words = ['worker', '--url', url, '--as', 'gpu-1', '--lease', '1h', '--grace', '1s', '--'];
     const command = ['sh', '-c', `while [ ! -e ${go} ]; do sleep 0.2; done`];
-    const worker = spawn(process.execPath, [MAIN, ...words, ...command], { stdio: 'ignore' });
+    const worker = spawn(process.execPath, [PROGRAM, ...words, ...command], { stdio: 'ignore' });
     onTestFinished(() => void worker.kill('SIGTERM'));
     return worker;
   };

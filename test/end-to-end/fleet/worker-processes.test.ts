@@ -8,9 +8,8 @@ import { type Client, connect, type WorkItem } from '../../../src/client/client.
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { isRunning } from '../../support/processes/is-running.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
-
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
+import { startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 
 /** After SIGTERM it prints, saves its state and exits with 0. */
 const SAVER = `
@@ -40,7 +39,7 @@ beforeEach(async () => {
   writeFileSync(join(folder, 'saver.sh'), SAVER);
   // Only a process that says so counts as gone, however slow the test is.
   const settings = { P2P_HEARTBEAT_INTERVAL: '1s', PEER_TIMEOUT: '10m' };
-  ({ url } = await NodeProcess.start({ directory: join(folder, 'node'), settings }));
+  ({ url } = await startNode({ directory: join(folder, 'node'), settings }));
   quorate = connect(url);
   await quorate.work.add({ work_id: 'w1', max_attempts: 1 });
 });
@@ -50,7 +49,7 @@ function startWorker(
   { launcher = [] as string[], drain = '0s' } = {},
 ): ChildProcessWithoutNullStreams {
   const flags = ['--url', url, '--as', 'gpu-1', '--state-dir', folder, '--drain', drain];
-  const words = [process.execPath, MAIN, 'worker', ...flags, '--grace', '2m', '--'];
+  const words = [process.execPath, PROGRAM, 'worker', ...flags, '--grace', '2m', '--'];
   const [program, ...rest] = [...launcher, ...words, 'sh', '-c', script];
   const worker = spawn(program, rest, { cwd: folder, env: { ...process.env, TMPDIR: folder } });
   onTestFinished(() => void worker.kill('SIGKILL'));

@@ -5,11 +5,11 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { type Client, connect, type WorkItem } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 import { until, within } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
 
 /** Says that it runs, and goes on when it is allowed to. It takes SIGTERM for a request to save its state. */
 const SCRIPT = `
@@ -41,7 +41,7 @@ let folder: string;
 let quorate: Client;
 
 beforeEach(async () => {
-  cluster = await ClusterProcesses.found('a', 'b', 'c');
+  cluster = await startCluster(['a', 'b', 'c']);
   folder = await temporaryFolder();
   await writeFile(join(folder, 'train.py'), SCRIPT);
   quorate = connect(await addresses());
@@ -59,7 +59,7 @@ async function startWorker(...options: readonly string[]): Promise<ChildProcess>
   const flags = ['--as', 'gpu-7', '--grace', '1s', '--state-dir', folder, ...options];
   const words = ['worker', '--url', url, ...flags, '--'];
   const script = ['python3', join(folder, 'train.py'), folder];
-  const worker = spawn(process.execPath, [MAIN, ...words, ...script], { stdio: 'inherit' });
+  const worker = spawn(process.execPath, [PROGRAM, ...words, ...script], { stdio: 'inherit' });
   onTestFinished(() => void worker.kill('SIGKILL'));
   return worker;
 }

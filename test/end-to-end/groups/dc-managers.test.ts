@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { type Client, connect, type DcManager, QuorateError } from '../../../src/client/client.ts';
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { offlineDigest } from '../../support/processes/digest.ts';
 
@@ -38,7 +39,7 @@ function codeOf(claim: Promise<unknown>): Promise<string> {
 }
 
 test('is the same on all nodes, also when the leader was killed half-way, and after a replay', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const leader = await cluster.leader();
   const others = cluster.ids.filter((id) => id !== leader);
   const quorate = clientOf(cluster, ...others);
@@ -58,7 +59,7 @@ test('is the same on all nodes, also when the leader was killed half-way, and af
   expect(granted).toEqual(PLACES.map(() => ['already-claimed', 'granted']));
 
   await cluster.start(leader);
-  await cluster.isReady(leader);
+  await cluster.ready(leader);
   const map = await theMap(cluster);
   expect(map.map(({ job_id, dc_id }) => ({ job_id, dc_id }))).toEqual(PLACES);
 
@@ -78,6 +79,6 @@ test('is the same on all nodes, also when the leader was killed half-way, and af
   for (const id of ids)
     expect(await offlineDigest(cluster.directory(id), index)).toEqual({ index, digest });
   for (const id of ids) await cluster.start(id);
-  for (const id of ids) await cluster.isReady(id);
+  for (const id of ids) await cluster.ready(id);
   expect(await theMap(cluster)).toEqual(taken);
 });

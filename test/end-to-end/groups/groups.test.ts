@@ -5,7 +5,8 @@ import { cloneStopped } from '../../../src/log/offline/clone.ts';
 import type { GroupId } from '../../../src/log/format/group.ts';
 import { type Client, connect, type Written } from '../../../src/client/client.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 
@@ -117,7 +118,7 @@ async function groupsOn(directory: string): Promise<readonly GroupId[]> {
 }
 
 test('I1, I7: a group is written at every node, rests, is woken, loses its leader, ends, and its name is used anew', async () => {
-  const jobs = new Jobs(await ClusterProcesses.foundWith({ GROUP_REST: '1s' }, 'a', 'b', 'c'));
+  const jobs = new Jobs(await startCluster(['a', 'b', 'c'], { settings: { GROUP_REST: '1s' } }));
   const { cluster } = jobs;
   const ids = [...cluster.ids];
   const before = await jobs.create('a', JOB);

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { asked, quorate } from '../../cli/command.ts';
-import { listening, start } from '../../cli/started-node.ts';
 import { temporaryDirectory } from '../../cli/log/written-directory.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster, startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 
 const group = 'job/7';
@@ -59,7 +59,7 @@ async function audit(name: string, last: number, ...where: readonly string[]): P
 test('a job in its group outlives a manager and a leader, and can be audited after its seal', async () => {
   const settings = { GROUP_REST: '1s', P2P_HEARTBEAT_INTERVAL: '200ms', PEER_TIMEOUT: '1s' };
   const ids = ['a', 'b', 'node-1'];
-  const cluster = await ClusterProcesses.foundWith(settings, ...ids);
+  const cluster = await startCluster(ids, { settings });
   const urlOf = (id: string): string => cluster.node(id).url;
   const client = connect(ids.map(urlOf), PATIENT);
   await until(
@@ -96,7 +96,7 @@ test('a job in its group outlives a manager and a leader, and can be audited aft
   });
   await cluster.empty(away);
   await cluster.start(away);
-  await cluster.isReady(away);
+  await cluster.ready(away);
   const name = `${group}@${incarnation}`;
   for (const url of ids.map(urlOf)) {
     expect(await connect(url, PATIENT).jobs.in(name).get('7')).toMatchObject({
@@ -114,7 +114,7 @@ test('a job in its group outlives a manager and a leader, and can be audited aft
     expect(await audit(name, sealed_index, '--data-dir', cluster.directory(id))).toBe(sealed_root);
 
   await quorate(['restore', file, '--data-dir', `${file}.data`, '--node-id', 'node-1']);
-  const url = await listening(start(`${file}.data`));
+  const { url } = await startNode({ directory: `${file}.data` });
   expect(await audit(name, sealed_index, '--url', url)).toBe(sealed_root);
   const restored = connect(url, PATIENT);
   const created = await restored.groups.create({ id: 'gate/east', kind: 'gate' });

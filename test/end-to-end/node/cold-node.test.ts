@@ -4,11 +4,11 @@
  * event loop falls behind. A change of leaders in that time takes seconds instead of milliseconds.
  */
 import { execFile } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, onTestFinished, test } from 'vitest';
-import { NodeProcess } from '../../support/processes/restartable-node.ts';
+import { expect, test } from 'vitest';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 
@@ -30,20 +30,16 @@ function callsIn(output: string): number | undefined {
 
 test('a running node optimizes a function after as many calls as a plain process', async () => {
   const folder = await temporaryFolder();
-  const [probe, outputFile] = [join(folder, 'probe.cjs'), join(folder, 'output')];
+  const probe = join(folder, 'probe.cjs');
   await writeFile(probe, PROBE);
   // The compiler runs on the main thread, so the count does not depend on timing.
-  const execArguments = ['--allow-natives-syntax', '--no-concurrent-recompilation', '-r', probe];
-  const words = [...execArguments, '-e', 'process.emit("SIGUSR2")'];
+  const flags = ['--allow-natives-syntax', '--no-concurrent-recompilation', '-r', probe];
+  const words = [...flags, '-e', 'process.emit("SIGUSR2")'];
   const plain = callsIn((await promisify(execFile)(process.execPath, words)).stdout);
   expect(plain).toBeLessThan(CALLS_MAX);
 
-  const node = new NodeProcess({ directory: join(folder, 'data'), outputFile, execArguments });
-  onTestFinished(() => node.kill());
-  await node.start();
-  process.kill(node.pid, 'SIGUSR2');
-  const calls = await until('the probe prints its count', async () =>
-    callsIn(await readFile(outputFile, 'utf8')),
-  );
+  const node = await startNode({ directory: join(folder, 'data'), flags, isForTool: true });
+  node.signal('SIGUSR2');
+  const calls = await until('the probe prints its count', () => callsIn(node.output));
   expect(calls).toBe(plain);
 });

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { cpuSeconds } from '../../support/processes/process-figures.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 
 /** Of one processor. */
@@ -9,12 +9,9 @@ const IDLE_SHARE_MAX = 0.05;
 const WATCHED_SECONDS = 5;
 
 test('trap 23: a node that has nothing to do takes less than a twentieth of a processor, with consensus on', async () => {
-  const cluster = await ClusterProcesses.foundWith(
-    { P2P_HEARTBEAT_INTERVAL: '5s' },
-    'n1',
-    'n2',
-    'n3',
-  );
+  const cluster = await startCluster(['n1', 'n2', 'n3'], {
+    settings: { P2P_HEARTBEAT_INTERVAL: '5s' },
+  });
   await cluster.write(await cluster.leader());
   await cluster.agreed();
   const pids = cluster.ids.map((id) => cluster.node(id).pid);

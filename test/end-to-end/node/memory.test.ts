@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { ask, type Reply } from '../../support/processes/raw-http.ts';
 
 const PATIENCE_MS = 240_000;
@@ -45,7 +45,7 @@ test(
   'a node that has no memory for more work says so, starts again, and lets itself be emptied',
   async () => {
     const directory = join(await temporaryFolder(), 'data');
-    const first = await NodeProcess.start({ directory, flags: [HEAP] });
+    const first = await startNode({ directory, flags: [HEAP] });
     const { added, refusal } = await fill(first.url);
     expect(refusal.status).toBe(429);
     expect(bodyOf(refusal)).toMatchObject({ code: 'backpressure', limit_bytes: LIMIT_BYTES });
@@ -53,7 +53,7 @@ test(
     // As where the power fails: everything is replayed.
     await first.kill();
 
-    const second = await NodeProcess.start({ directory, flags: [HEAP] });
+    const second = await startNode({ directory, flags: [HEAP] });
     expect((await ask(`${second.url}/v1/work`, { body: {} })).status).toBe(429);
     const claimed = await claimSome(second.url);
     expect(claimed.length).toBeGreaterThan(0);

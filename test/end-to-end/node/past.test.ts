@@ -1,22 +1,19 @@
 /** Reading the past on real processes: the view's process, other groups, a restore, and a stopped node. */
 import { getPriority } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { quorate } from '../../cli/command.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { isRunning } from '../../support/processes/is-running.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { killView, viewOf } from '../../support/processes/past-view.ts';
-import { NodeProcess } from '../../support/processes/restartable-node.ts';
-import { QUIET_NODE } from '../../support/quiet-node.ts';
 
-async function start(folder: string, env: Readonly<Record<string, string>> = {}) {
+async function start(folder: string, settings: Readonly<Record<string, string>> = {}) {
   const directory = join(folder, 'data');
-  const outputFile = join(folder, 'node.log');
-  const node = new NodeProcess({ directory, outputFile, env: { ...QUIET_NODE, ...env } });
-  onTestFinished(() => node.kill());
-  await node.start();
+  const node = await startNode({ directory, settings });
+  await node.ready();
   return { node, directory, client: connect(node.url) };
 }
 
@@ -47,7 +44,7 @@ test('a view that is killed is started again, and ends with its node', async () 
 });
 
 test('a view that runs out of memory names the setting, and writes go on', async () => {
-  const { client } = await start(await temporaryFolder(), { QUORATE_PAST_MEMORY: '64MiB' });
+  const { client } = await start(await temporaryFolder(), { PAST_MEMORY: '64MiB' });
   const { index: small } = await client.work.add({ work_id: 'small' });
   const config = { rows: Array.from({ length: 20_000 }, (_, number) => ({ number: [number] })) };
   let large = small;
@@ -87,7 +84,7 @@ test('a sealed group has a past, at the node and in its directory', async () => 
   ]);
   const view = (await viewOf(node.pid))!;
   expect(await quorate([...list, '--data-dir', directory])).toMatchObject({ exit: 2 });
-  expect(await node.terminate()).toBe(0);
+  expect((await node.stop()).code).toBe(0);
   expect(isRunning(view)).toBe(false);
   for (const [place, words] of [list, diff].entries())
     expect((await quorate([...words, '--data-dir', directory])).out).toBe(live[place]);
@@ -98,8 +95,8 @@ test('the past reaches across a restore, and a killed node can be read', async (
   const { node, client, directory } = await start(folder);
   const { index: early } = await client.locks.acquire('door', { owner: 'ann' });
   const then = await client.locks.get('door', { at: early });
-  await node.terminate();
-  const restored = await start(folder, { QUORATE_RESTORED: 'yes' });
+  await node.stop();
+  const restored = await start(folder, { RESTORED: 'yes' });
   const { index: late, token } = await restored.client.locks.acquire('gate', { owner: 'bob' });
   expect(token).toBeGreaterThan(2 ** 40);
   expect(await restored.client.locks.get('gate', { at: late })).toMatchObject({ token });

@@ -1,16 +1,12 @@
 /** The shortest path through all processes that users start. CI also runs this file on the newest Node.js. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
-import { quorate } from '../../support/processes/quorate-command.ts';
-
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
+import { startCluster, startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM, quorate } from '../../support/processes/quorate-command.ts';
 
 async function output(...words: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await quorate(...words);
@@ -21,14 +17,14 @@ async function output(...words: readonly string[]): Promise<string> {
 async function startWorker(urls: readonly string[]): Promise<void> {
   const env = { PATH: process.env['PATH'], XDG_STATE_HOME: await temporaryFolder() };
   const words = ['worker', '--url', urls.join(','), '--as', 'gpu-1', '--', 'echo', '{"loss":1}'];
-  const child = spawn(process.execPath, [MAIN, ...words], { env, stdio: 'ignore' });
+  const child = spawn(process.execPath, [PROGRAM, ...words], { env, stdio: 'ignore' });
   onTestFinished(async () => {
     if (child.kill('SIGKILL')) await once(child, 'exit');
   });
 }
 
 test('work is done while the leader dies, and the log tells what happened', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const urls = cluster.ids.map((id) => cluster.node(id).url);
   const at = ['--url', urls.join(',')];
   const { work } = connect(urls);
@@ -49,7 +45,7 @@ test('work is done while the leader dies, and the log tells what happened', asyn
 
 test('the memory limit of a heap of 256 MiB is 72 MiB, whatever the young generation is', async () => {
   const flags = ['--max-old-space-size=256'];
-  const { url } = await NodeProcess.start({ directory: await temporaryFolder(), flags });
+  const { url } = await startNode({ directory: await temporaryFolder(), flags });
   const metrics = await (await fetch(`${url}/metrics`)).text();
   expect(metrics).toContain(`\nquorate_state_bytes_limit ${72 * 2 ** 20}\n`);
 });

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect, type QuorateError } from '../../../src/client/client.ts';
 import { isReady } from '../../support/processes/refused.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 
 /** Generous: on a machine that stands still for a while nobody is cut off who was to be waited for. */
 const STOP_TIMEOUT_MS = 60_000;
@@ -18,7 +18,7 @@ const POLL_SECONDS = 60;
 test('SIGTERM under load, three times: exit 0 within the limit, nothing acknowledged is lost, and the exit was clean', async () => {
   const directory = join(await temporaryFolder(), 'data');
   const ledger = new Ledger();
-  const node = await NodeProcess.start({ directory, settings: SETTINGS });
+  const node = await startNode({ directory, settings: SETTINGS });
   const load = await Load.start(node.url, { ledger, http: 8, pipelined: 64 });
   await load.reaches(500);
 
@@ -38,7 +38,7 @@ test('SIGTERM under load, three times: exit 0 within the limit, nothing acknowle
   );
   expect(strange).toEqual([]);
 
-  const again = await NodeProcess.start({ directory });
+  const again = await startNode({ directory });
   const { recovery } = await connect(again.url).cluster.status();
   expect(recovery).toMatchObject({ unclean_exit: false, dropped_bytes: 0 });
   await resolveDoubts(again.url, ledger);
@@ -58,7 +58,7 @@ async function isRefused(url: string): Promise<boolean> {
 
 test('a client that never hangs up does not keep a node from stopping', async () => {
   const directory = join(await temporaryFolder(), 'data');
-  const node = await NodeProcess.start({ directory, settings: { STOP_TIMEOUT: '1s' } });
+  const node = await startNode({ directory, settings: { STOP_TIMEOUT: '1s' } });
   const poll = { after: 1, waitSeconds: POLL_SECONDS };
   const parked = connect(node.url)
     .log.read(poll, { retry: false })

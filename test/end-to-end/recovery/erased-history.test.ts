@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { asked, quorate } from '../../cli/command.ts';
 import { filesWith } from '../../support/files-with.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { planCluster, startCluster } from '../../support/processes/fixtures.ts';
 
 const secret = randomBytes(24).toString('base64url');
 
@@ -22,7 +22,7 @@ async function quarantine(directory: string): Promise<void> {
 }
 
 test('forget erases commands, outcomes and snapshots on the named nodes, and names the others', async () => {
-  const cluster = await ClusterProcesses.foundWith({ LOG_RETENTION: '30d' }, 'a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c'], { settings: { LOG_RETENTION: '30d' } });
   const urlOf = (id: string): string => cluster.node(id).url;
   const holders = (id: string): Promise<string[]> => filesWith(cluster.directory(id), secret);
   const client = connect(urlOf('a'), { timeoutMs: 120_000 });
@@ -51,9 +51,9 @@ test('forget erases commands, outcomes and snapshots on the named nodes, and nam
 });
 
 test('a node that keeps its whole log refuses to forget, and one snapshot erases what retention trims', async () => {
-  const cluster = await ClusterProcesses.none();
+  const cluster = await planCluster();
   await cluster.start('a', {});
-  await cluster.isReady('a');
+  await cluster.ready('a');
   const { url } = cluster.node('a');
   await post(`${url}/v1/work`, { work_id: 'mistake', config: { secret } });
   for (const path of ['raft/snapshot', 'work/mistake/cancel', 'queues/default/purge'])
@@ -66,7 +66,7 @@ test('a node that keeps its whole log refuses to forget, and one snapshot erases
 
   await quarantine(cluster.directory('a'));
   await cluster.start('a', { LOG_RETENTION: '1 entries', HISTORY_BUDGET: '1KiB' });
-  await cluster.isReady('a');
+  await cluster.ready('a');
   const { out } = await quorate(['raft', 'snapshot', '--url', cluster.node('a').url]);
   expect(out).toMatch(/a: the entries up to \d+ are erased/);
   expect(await filesWith(cluster.directory('a'), secret)).toEqual([]);

@@ -5,7 +5,8 @@ import { expect, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { asked, quorate } from '../../cli/command.ts';
 import { until } from '../../support/condition.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 
 const PATIENT = { timeoutMs: 120_000 };
 const LIVE = { group: 'job/live' };
@@ -54,7 +55,7 @@ async function recoverA(cluster: ClusterProcesses): Promise<void> {
 }
 
 test('the survivor becomes a cluster with higher tokens, stops the old majority, and grows again', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const clientAt = (id: string): Client => connect(cluster.node(id).url, PATIENT);
   await createGroups(cluster);
   const kept = await cluster.write('a');

@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { planCluster } from '../../support/processes/fixtures.ts';
 
 const PATIENT = { timeoutMs: 120_000 };
 const GOSSIP = { MEMBERSHIP_MODE: 'swim', SWIM_PORT: '0' };
@@ -15,7 +16,7 @@ async function startAll(cluster: ClusterProcesses): Promise<void> {
 }
 
 test('a cluster that grew from a single node comes back at new addresses, with its groups', async () => {
-  const cluster = await ClusterProcesses.none();
+  const cluster = await planCluster();
   await startAll(cluster);
   await until('all vote', async () => (await cluster.members('a')).voters.length === 3);
   const before = connect(cluster.node('a').url, PATIENT);

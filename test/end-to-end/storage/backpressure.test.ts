@@ -8,7 +8,7 @@ import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { Ext4Image } from '../durability/ext4-image.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { type Answer, StreamProposer } from '../../support/processes/proposer.ts';
 import { ask, type Reply } from '../../support/processes/raw-http.ts';
 
@@ -27,7 +27,7 @@ test.skipIf(lacks('loop mounts'))(
   'a full queue refuses new work and admits completions, shows its level, and drains to none',
   async () => {
     const disk = await Ext4Image.create(64);
-    const { url } = await NodeProcess.start({ directory: join(disk.directory, 'data') });
+    const { url } = await startNode({ directory: join(disk.directory, 'data') });
     const held = { work_id: 'held', token: await claimed(url, 'held') };
 
     // A disk that is only slow would keep up with the clients of a slow machine.

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { planCluster, startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
@@ -23,7 +23,7 @@ interface BackedUp {
 
 /** Backs up a cluster of three while writers keep each of its nodes busy. */
 async function backedUp(): Promise<BackedUp> {
-  const cluster = await ClusterProcesses.found(...IDS);
+  const cluster = await startCluster(IDS);
   const urls = IDS.map((id) => cluster.node(id).url);
   const client = connect(urls);
   await client.groups.create({ id: JOB, kind: 'job' });
@@ -81,16 +81,16 @@ async function expectRestored(url: string, { promised, cursor, token }: BackedUp
 test('writers on three nodes find everything on one new node, and on a new cluster of three', async () => {
   const backup = await backedUp();
 
-  const alone = await ClusterProcesses.none();
+  const alone = await planCluster();
   const restore = (directory: string) =>
     quorate('restore', backup.file, '--data-dir', directory, '--node-id', 'a');
   expect(await restore(alone.directory('a'))).toMatchObject({ code: 0 });
   await alone.start('a', {});
-  await alone.isReady('a');
+  await alone.ready('a');
   await expectRestored(alone.node('a').url, backup);
   await alone.stop();
 
-  const anew = await ClusterProcesses.none();
+  const anew = await planCluster();
   expect(await restore(anew.directory('a'))).toMatchObject({ code: 0 });
   await anew.start('a', {});
   for (const id of ['b', 'c']) await anew.start(id, { JOIN: anew.node('a').url });

@@ -14,9 +14,9 @@ import { connect } from '../../../src/client/client.ts';
 import { random } from '../../seed.ts';
 import { contentOf, copyOf } from './directory-copy.ts';
 import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { launchNode, startNode } from '../../support/processes/fixtures.ts';
 import { recordsIn } from './leveldb-records.ts';
 import { Load } from '../../support/processes/load.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 
 const DISK_FAULT = 74;
@@ -59,7 +59,7 @@ async function someLives(): Promise<Evidence> {
 }
 
 async function live(directory: string, ledger: Ledger, end: 'stop' | 'kill'): Promise<void> {
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   const load = await Load.start(node.url, { ledger, http: 4, pipelined: 8 });
   await load.reaches(600);
   await load.stop();
@@ -85,7 +85,7 @@ async function expectNothingSilentlyLess(damage: (log: string) => Promise<void>)
   const directory = await copyOf(original);
   await damage(join(directory, 'log'));
   const before = await contentOf(directory);
-  const node = NodeProcess.launch({ directory });
+  const node = launchNode({ directory });
   const isUp = await node.listening().then(
     () => true,
     () => false,
@@ -149,7 +149,7 @@ test('trap 14: a record that a crash cut short is dropped and counted, and every
   const torn = bytes.subarray(model.offset, model.offset + Math.floor(model.bytes / 2));
   await appendFile(file, torn);
 
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
   const { recovery } = await connect(node.url).cluster.status();
   expect(recovery).toMatchObject({ dropped_bytes: torn.length, unclean_exit: true });

@@ -8,15 +8,16 @@ import { openStore } from '../../../src/log/leveldb/open-store.ts';
 import { withChecksum } from '../../../src/log/format/checked-value.ts';
 import { pairs } from '../../../src/log/store/store.ts';
 import { isReady } from '../../support/processes/refused.ts';
+import { launchNode, startNode } from '../../support/processes/fixtures.ts';
 import { contentOf, copyOf } from './directory-copy.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { type NodeOptions, NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeOptions } from '../../support/processes/node-process.ts';
 import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 import { smallDisk } from './tmpfs.ts';
 
 async function founded(directory: string): Promise<string> {
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   expect((await node.stop()).code).toBe(0);
   return directory;
 }
@@ -27,7 +28,7 @@ async function freshDirectory(): Promise<string> {
 
 /** The node does not start, says why once, and leaves what was there as it was. */
 async function expectRefusal(options: NodeOptions, words: RegExp): Promise<void> {
-  const node = NodeProcess.launch(options);
+  const node = launchNode(options);
   const { code, signal } = await node.ended();
   expect(signal).toBeNull();
   expect(code).not.toBe(0);
@@ -56,7 +57,7 @@ test('a directory of another node is refused by the names of both, and left as i
 
 test('a directory of another cluster is refused', async () => {
   const directory = join(await temporaryFolder(), 'data');
-  const fleet = await NodeProcess.start({ directory, settings: { CLUSTER_ID: 'fleet-a' } });
+  const fleet = await startNode({ directory, settings: { CLUSTER_ID: 'fleet-a' } });
   await fleet.stop();
   await expectRefusal(
     { directory, settings: { CLUSTER_ID: 'fleet-b' } },
@@ -66,7 +67,7 @@ test('a directory of another cluster is refused', async () => {
 
 test('a directory in use is refused with the url of the node that uses it, which goes on serving', async () => {
   const directory = join(await temporaryFolder(), 'data');
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   // What lies beside the store the node may be writing itself.
   const before = await contentOf(join(directory, 'log'));
   await expectRefusal({ directory }, new RegExp(node.url));
@@ -76,7 +77,7 @@ test('a directory in use is refused with the url of the node that uses it, which
 
 test('a directory in use by a node that says nothing is refused too, and the node goes on when it can', async () => {
   const directory = join(await temporaryFolder(), 'data');
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   await node.freeze();
   await expectRefusal({ directory }, /another process has this log open; stop it first/);
   node.signal('SIGCONT');
@@ -163,14 +164,14 @@ test('a log that lies where a file should be is refused', async () => {
 test('every fault of the configuration is named at once, with an example, and nothing is created', async () => {
   const directory = join(await temporaryFolder(), 'data');
   const settings = { P2P_PORT: 'eighty', DISK_REJECT: '7', P2P_PROT: '1' };
-  const node = NodeProcess.launch({ directory, settings });
+  const node = launchNode({ directory, settings });
   expect((await node.ended()).code).toBe(78);
   for (const name of Object.keys(settings)) expect(node.output).toContain(`QUORATE_${name}`);
   await expect(contentOf(directory)).rejects.toThrow('ENOENT');
 });
 
 test('a port in use ends the start with one clear line, and the directory can be used at once', async () => {
-  const other = await NodeProcess.start({ directory: join(await temporaryFolder(), 'data') });
+  const other = await startNode({ directory: join(await temporaryFolder(), 'data') });
   const directory = await freshDirectory();
   const settings = { P2P_PORT: new URL(other.url).port };
   await expectRefusal({ directory, settings }, /taken by another process/);

@@ -6,14 +6,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
-
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
+import { startNode } from '../../support/processes/fixtures.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 
 test('neither a reader that has seen enough nor a key that ends the command leaves a clone behind', async () => {
   const folder = await temporaryFolder();
   const directory = join(folder, 'data');
-  const node = await NodeProcess.start({ directory });
+  const node = await startNode({ directory });
   const commands = Array.from({ length: 1_000 }, (_, n) => ({
     type: 'acquire_lock',
     data: { name: `lock-${n}`, owner: 'o'.repeat(100) },
@@ -25,7 +24,7 @@ test('neither a reader that has seen enough nor a key that ends the command leav
   });
   await node.stop();
 
-  const words = [MAIN, 'log', 'dump', '--data-dir', directory, '-o', 'json'];
+  const words = [PROGRAM, 'log', 'dump', '--data-dir', directory, '-o', 'json'];
   const clones = (): string[] => readdirSync(folder).filter((name) => name.includes('clone'));
   const dump = () => spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] });
 

@@ -10,6 +10,7 @@ import { groupKeys, keyWithNumber } from '../../../src/log/store/keys.ts';
 import { pageOf } from '../../../src/log/format/outcome-page.ts';
 import { connect, type QuorateError } from '../../../src/client/client.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
+import { launchNode, startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { digestOf, offlineDigest, type DigestAt } from '../../support/processes/digest.ts';
 import { temporaryFolder } from '../../support/folder.ts';
@@ -23,7 +24,6 @@ import {
   unseen,
 } from '../../support/processes/ledger.ts';
 import { Load } from '../../support/processes/load.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 
 const SETTINGS = { RAFT_SNAPSHOT_INTERVAL: '1s' };
 /** Enough for a snapshot to be worth it, in a second or two. */
@@ -42,7 +42,7 @@ interface Past {
 async function past(settings: Readonly<Record<string, string>> = SETTINGS): Promise<Past> {
   const directory = join(await temporaryFolder(), 'data');
   const ledger = new Ledger();
-  const node = await NodeProcess.start({ directory, settings });
+  const node = await startNode({ directory, settings });
   const load = await Load.start(node.url, { ledger, ...PAYLOAD });
   const snapshot = await until('a snapshot', async () => (await snapshotOf(node.url)) ?? false);
   await until('entries above it', () => ledger.head > snapshot + 600);
@@ -66,7 +66,7 @@ async function takeSnapshot(url: string): Promise<void> {
 
 /** Everything is there, and the digest at the old head is what it was. */
 async function expectToStandWhereItStood({ directory, ledger, standing }: Past): Promise<void> {
-  const node = await NodeProcess.start({ directory, settings: SETTINGS });
+  const node = await startNode({ directory, settings: SETTINGS });
   expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
   await expectOnlyItsOwnAbove(node.url, standing.index);
   const live = await digestOf(node.url);
@@ -104,7 +104,7 @@ test('I3: outcome pages that a crash took are derived again, and say the same', 
 test('a log shorter than its newest snapshot is refused: what the snapshot stands on is gone', async () => {
   const old = await past();
   await rm(join(old.directory, 'log'), { recursive: true });
-  const node = NodeProcess.launch({ directory: old.directory, settings: SETTINGS });
+  const node = launchNode({ directory: old.directory, settings: SETTINGS });
   expect((await node.ended()).code).not.toBe(0);
   expect(node.output).toMatch(/snapshot/);
 });
@@ -112,7 +112,7 @@ test('a log shorter than its newest snapshot is refused: what the snapshot stand
 test('with a retention of few entries old ones answer compacted, and the node starts from what is left', async () => {
   const settings = { ...SETTINGS, LOG_RETENTION: '300 entries' };
   const { directory, ledger } = await past(settings);
-  const node = await NodeProcess.start({ directory, settings });
+  const node = await startNode({ directory, settings });
   // The log of the life before may be worth one, whenever that comes: more of it goes then.
   await takeSnapshot(node.url);
   const oldest = await until('old entries are gone', () => trimmedTo(node.url));
@@ -124,7 +124,7 @@ test('with a retention of few entries old ones answer compacted, and the node st
   await node.kill();
 
   // Without the interval, so that the first entry of the new term causes no snapshot, which would trim further.
-  const again = await NodeProcess.start({
+  const again = await startNode({
     directory,
     settings: { LOG_RETENTION: settings.LOG_RETENTION },
   });

@@ -6,10 +6,9 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Client, connect, type QuorateError } from '../../../src/client/client.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster, startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 import { ask } from '../../support/processes/raw-http.ts';
 
@@ -77,16 +76,16 @@ async function expectRefused(url: string, lost: Known, copied: Known): Promise<v
 test('a node alone notices that its directory was put back', async () => {
   const folder = await temporaryFolder();
   const [directory, copy] = [join(folder, 'data'), join(folder, 'copy')];
-  let node = await NodeProcess.start({ directory });
+  let node = await startNode({ directory });
   const copied = await known(node.url, 'copied');
   await node.stop();
   await cp(directory, copy, { recursive: true });
-  node = await NodeProcess.start({ directory });
+  node = await startNode({ directory });
   const lost = await known(node.url, 'lost');
   await node.stop();
   for (let time = 0; time < 2; time += 1) {
     await replace(directory, copy);
-    node = await NodeProcess.start({ directory });
+    node = await startNode({ directory });
     await expectRefused(node.url, lost, copied);
     const after = ['--after', String(lost.index), '--history', String(lost.history)];
     const followed = await quorate('log', 'follow', '--url', node.url, ...after);
@@ -101,12 +100,12 @@ test('a node alone notices that its directory was put back', async () => {
 test('a directory that was moved goes on, and so does everybody', async () => {
   const folder = await temporaryFolder();
   const directory = join(folder, 'data');
-  let node = await NodeProcess.start({ directory });
+  let node = await startNode({ directory });
   const { index, history, token, etag } = await known(node.url, 'held');
   await node.stop();
   const moved = join(folder, 'moved');
   await cp(directory, moved, { recursive: true });
-  node = await NodeProcess.start({ directory: moved });
+  node = await startNode({ directory: moved });
   const client = connect(node.url);
   const entry = await newest(client, index, history);
   expect(entry.index).toBeGreaterThan(index);
@@ -117,7 +116,7 @@ test('a directory that was moved goes on, and so does everybody', async () => {
 });
 
 test('a cluster notices that a majority of its directories was put back', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const copies = await temporaryFolder();
   const url = (): string => cluster.node('a').url;
   // Histories came with that version.
@@ -142,14 +141,14 @@ test('a cluster notices that a majority of its directories was put back', async 
 });
 
 test('a member whose directory was moved begins no history', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const copies = await temporaryFolder();
   const { history } = await known(cluster.node('a').url, 'held');
   await cluster.node('b').stop();
   await cp(cluster.directory('b'), join(copies, 'b'), { recursive: true });
   await replace(cluster.directory('b'), join(copies, 'b'));
   await cluster.start('b');
-  await cluster.isReady('b');
+  await cluster.ready('b');
   await cluster.write('b');
   const { headers } = await ask(`${cluster.node('b').url}/v1/locks/held`);
   expect(headers['quorate-history']).toBe(history);

@@ -6,7 +6,7 @@ import { access } from 'node:fs/promises';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { flipInSnapshot } from './damaging.ts';
 import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
@@ -20,7 +20,7 @@ async function taken(url: string): Promise<number> {
 }
 
 test('I1, I3: a follower and a leader with a rotten newest snapshot begin with an older one, and lose nothing', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   const ledger = new Ledger();
   for (const who of ['follower', 'leader']) {
     const leader = await cluster.leader();

@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { foundedOnDisks } from '../durability/powered-cluster.ts';
+import { startOnDisks } from '../durability/node-disks.ts';
 
 test.skipIf(lacks('loop mounts'))(
   'B16: a leader whose disk hangs hands over and says why, is not ready, and follows when the disk answers again',
   async () => {
-    const { cluster, disks } = await foundedOnDisks('a', 'b', 'c');
+    const { cluster, disks } = await startOnDisks('a', 'b', 'c');
     const leader = await cluster.leader();
     const other = cluster.ids.find((id) => id !== leader)!;
     await cluster.write(other);
@@ -28,7 +28,7 @@ test.skipIf(lacks('loop mounts'))(
     });
     await disks.get(leader)!.thaw();
     await until('it is over', () => hung.output.includes('"msg":"disk_answers_again"'));
-    await cluster.isReady(leader);
+    await cluster.ready(leader);
     await cluster.agreed();
   },
 );

@@ -10,7 +10,8 @@ import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { seed } from '../../seed.ts';
 import { unlessRefused } from '../../support/processes/refused.ts';
-import { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
+import { launchNode, startCluster } from '../../support/processes/fixtures.ts';
+import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { until } from '../../support/condition.ts';
 import {
   type Damaging,
@@ -27,7 +28,7 @@ import { audited, auditedLog, Ledger, NO_BREACHES } from '../../support/processe
 import { Load } from '../../support/processes/load.ts';
 import { markDamaged } from '../../../src/log/recovery/quarantine.ts';
 import { lastBatchFile } from '../../../src/log/store/last-batch-marker.ts';
-import { NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeProcess } from '../../support/processes/node-process.ts';
 import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 
 const DISK_FAULT = 74;
@@ -190,7 +191,7 @@ const CAST: Readonly<Record<Who, Who>> =
     : { leader: 'follower', follower: 'leader' };
 
 test('I1, I2: a damaged store of a follower or of the leader is put aside, and its node learns everything anew', async () => {
-  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
+  const stage = new Stage(await startCluster(['a', 'b', 'c']));
   const { cluster } = stage;
   await stage.createGroup();
   for (const [round, [kind, who, end, damage, says]] of KINDS.entries()) {
@@ -219,7 +220,7 @@ test('I1, I2: a damaged store of a follower or of the leader is put aside, and i
 });
 
 test('I1: a follower whose disk lost the newest of what it had confirmed is sent it again, and its leader says so', async () => {
-  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
+  const stage = new Stage(await startCluster(['a', 'b', 'c']));
   const { cluster } = stage;
   const victim = await stage.choose('follower');
   const isSaid = (id: string): boolean =>
@@ -240,7 +241,7 @@ test('I1: a follower whose disk lost the newest of what it had confirmed is sent
 });
 
 test('I1: a running node that meets damage says so, begins anew by itself, and puts the store aside', async () => {
-  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
+  const stage = new Stage(await startCluster(['a', 'b', 'c']));
   const { cluster } = stage;
   const victim = await stage.choose('follower');
   await stage.under(victim, async () => {
@@ -270,7 +271,7 @@ test('I1: a running node that meets damage says so, begins anew by itself, and p
 });
 
 test('I3: a store from which its node decided otherwise than most goes aside though its bytes are whole', async () => {
-  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c'));
+  const stage = new Stage(await startCluster(['a', 'b', 'c']));
   const { cluster } = stage;
   const victim = await stage.choose('leader');
   const reason = 'this node decides entry 7 differently from a majority';
@@ -297,7 +298,7 @@ test('I3: a store from which its node decided otherwise than most goes aside tho
 });
 
 test('I1: two of five lose their stores one after another, one to a rotten table and one with its directory', async () => {
-  const stage = new Stage(await ClusterProcesses.found('a', 'b', 'c', 'd', 'e'));
+  const stage = new Stage(await startCluster(['a', 'b', 'c', 'd', 'e']));
   const { cluster } = stage;
   const first = await stage.choose(CAST.leader);
   await stage.under(first, async () => {
@@ -318,14 +319,14 @@ test('I1: two of five lose their stores one after another, one to a rotten table
 });
 
 test('without a majority beside it a damaged store stays where it is, and so it does where the settings say so', async () => {
-  const cluster = await ClusterProcesses.found('a', 'b', 'c');
+  const cluster = await startCluster(['a', 'b', 'c']);
   await cluster.write('a');
   await Promise.all(['a', 'b'].map((id) => cluster.node(id).stop()));
   await flipInTable(cluster.directory('a'));
   const before = await readdir(cluster.directory('a'));
 
   const on = (settings: Readonly<Record<string, string>>): NodeProcess =>
-    NodeProcess.launch({
+    launchNode({
       directory: cluster.directory('a'),
       nodeId: 'a',
       settings: { RAFT_PORT: '0', JOIN: cluster.address('c'), ...settings },

@@ -7,12 +7,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { type NodeOptions, NodeProcess } from '../../support/processes/node-process.ts';
+import type { NodeOptions } from '../../support/processes/node-process.ts';
 import { expectOneClearLine } from '../../support/processes/one-clear-line.ts';
 import { smallDisk } from './tmpfs.ts';
 import { acknowledgements, firstInjection, traceOf, tracer } from '../durability/trace.ts';
@@ -26,7 +27,7 @@ test.skipIf(lacks('strace'))(
     const directory = join(await temporaryFolder(), 'data');
     const trace = await tracer('fdatasync:error=EIO:when=60+');
     const ledger = new Ledger();
-    const node = await NodeProcess.start({ directory, under: trace.under });
+    const node = await startNode({ directory, under: trace.under });
     const load = await Load.start(node.url, { ledger, http: 16, pipelined: 0 });
     const exit = await node.ended();
     await load.stop();
@@ -50,7 +51,7 @@ test.skipIf(lacks('tmpfs'))(
     const directory = join(disk.directory, 'data');
     const ledger = new Ledger();
     const settings = { DISK_THROTTLE: '0.99', DISK_REJECT: '1' };
-    const node = await NodeProcess.start({ directory, settings });
+    const node = await startNode({ directory, settings });
     const load = await Load.start(node.url, { ledger, http: 8, pipelined: 16, bytes: 8 * 1024 });
     const exit = await node.ended();
     await load.stop();
@@ -67,7 +68,7 @@ test.skipIf(lacks('tmpfs'))(
   'a disk that fills up slows callers down at 85 %, takes no new work at 92 %, and lets claimed work end',
   async () => {
     const disk = await smallDisk(64);
-    const node = await NodeProcess.start({ directory: join(disk.directory, 'data') });
+    const node = await startNode({ directory: join(disk.directory, 'data') });
     const ballast = join(disk.directory, 'ballast');
     const token = await claimed(node.url, 'held');
 
@@ -93,7 +94,7 @@ test.skipIf(lacks('tmpfs'))(
 );
 
 async function expectEverything(options: NodeOptions, ledger: Ledger): Promise<void> {
-  const node = await NodeProcess.start(options);
+  const node = await startNode(options);
   await resolveDoubts(node.url, ledger);
   expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
   expect((await node.stop()).code).toBe(0);

@@ -14,7 +14,8 @@ import type { Begin } from '../faults/nemesis.ts';
 import { NamespaceWays } from '../faults/namespace-ways.ts';
 import { NetworkNamespaces } from '../faults/namespaces.ts';
 import { Door } from './door.ts';
-import type { Network, Place } from './network.ts';
+import type { Network } from './network.ts';
+import type { NodeOptions } from '../processes/node-process.ts';
 
 /** Nobody else is there: every node has the ports it would have on a machine of its own. */
 const HTTP_PORT = 8770;
@@ -56,20 +57,19 @@ export class NamespaceNetwork implements Network {
     return this.#namespaces.network;
   }
 
-  place(id: string): Place {
+  locate(id: string): Partial<NodeOptions> {
     const door = this.#doors.get(id);
-    if (door === undefined) throw new Error(`${id} has no place`);
+    if (door === undefined) throw new Error(`${id} is not on this network`);
     const list = this.ways.ids.map((one) => `${one}@${this.#address(one)}`);
     return {
-      httpUrl: `http://127.0.0.1:${door.port}`,
+      url: `http://127.0.0.1:${door.port}`,
       under: this.#namespaces.under(id),
-      execArguments: [],
-      env: {
-        QUORATE_P2P_PORT: String(HTTP_PORT),
-        QUORATE_RAFT_PORT: String(RAFT_PORT),
-        QUORATE_RAFT_HOST: this.#namespaces.address(id),
-        QUORATE_PEERS: list.join(','),
-        QUORATE_CLUSTER_SECRET: this.#secret,
+      settings: {
+        P2P_PORT: String(HTTP_PORT),
+        RAFT_PORT: String(RAFT_PORT),
+        RAFT_HOST: this.#namespaces.address(id),
+        PEERS: list.join(','),
+        CLUSTER_SECRET: this.#secret,
       },
     };
   }

@@ -11,26 +11,17 @@
  */
 import type { Begin, FaultKind } from '../faults/nemesis.ts';
 import type { Ways } from '../faults/ways.ts';
+import type { NodeOptions } from '../processes/node-process.ts';
 
 export const NETWORKS = ['proxy', 'namespaces'] as const;
 export type NetworkName = (typeof NETWORKS)[number];
-
-/** Where a node stands. */
-export interface Place {
-  /** For clients. */
-  readonly httpUrl: string;
-  /** What is put before its command. */
-  readonly under: readonly string[];
-  /** Of node itself. */
-  readonly execArguments: readonly string[];
-  readonly env: Readonly<Record<string, string>>;
-}
 
 export interface Network {
   readonly ways: Ways;
   /** Faults that only this kind of network knows. */
   readonly faults: Readonly<Record<string, Begin>>;
-  place(id: string): Place;
+  /** Returns the options that put a node on this network. */
+  locate(id: string): Partial<NodeOptions>;
   close(): Promise<void>;
   /** As much of that as a process that is about to exit can do. */
   abandon(): void;

@@ -1,11 +1,7 @@
-/** `quorate cluster`, which runs several nodes on one machine, as a process. It ends with its test. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { join } from 'node:path';
+/** For tests of the command `quorate cluster`. */
 import { onTestFinished } from 'vitest';
-import { until, within } from '../condition.ts';
-
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
+import { run, type Started } from '../../cli/started-node.ts';
+import { until } from '../condition.ts';
 
 /** A node as the command lists it. */
 export interface Row {
@@ -15,46 +11,21 @@ export interface Row {
   readonly pid: number;
 }
 
-export class ClusterCommand {
-  readonly child: ChildProcess;
-  readonly #ended: Promise<readonly [number | null]>;
-  out = '';
-  err = '';
-
-  constructor(...words: readonly string[]) {
-    const env = { PATH: process.env['PATH'] };
-    const ports = ['--port', '0', '--raft-port', '0'];
-    this.child = spawn(process.execPath, [MAIN, 'cluster', ...ports, ...words], {
-      env,
-      stdio: ['ignore', 'pipe', 'pipe'],
-    });
-    this.child.stdout?.setEncoding('utf8').on('data', (text: string) => (this.out += text));
-    this.child.stderr?.setEncoding('utf8').on('data', (text: string) => (this.err += text));
-    this.#ended = once(this.child, 'close') as Promise<[number | null]>;
-    onTestFinished(async () => {
-      this.child.kill('SIGTERM');
-      await this.#ended;
-    });
-  }
-
-  async ended(): Promise<number | null> {
-    const [code] = await within('the command ends', this.#ended);
-    return code;
-  }
-
-  rows(): Promise<readonly Row[]> {
-    return until('the cluster is ready', () => {
-      if (this.child.exitCode !== null)
-        throw new Error(`ended with ${this.child.exitCode}: ${this.err}`);
-      return /^\}$/m.test(this.out) && (JSON.parse(this.out) as { nodes: readonly Row[] }).nodes;
-    });
-  }
+export function runClusterCommand(...words: readonly string[]): Started {
+  const command = run('cluster', '--port', '0', '--raft-port', '0', ...words);
+  // SIGKILL would leave the nodes running.
+  onTestFinished(async () => {
+    command.child.kill('SIGTERM');
+    await command.ended;
+  });
+  return command;
 }
 
-export function isAlive(pid: number): boolean {
-  try {
-    return process.kill(pid, 0);
-  } catch {
-    return false;
-  }
+/** Waits for the output of `-o json`, which is printed when the cluster is ready. */
+export function readRows(command: Started): Promise<readonly Row[]> {
+  return until('the cluster is ready', () => {
+    const { exitCode } = command.child;
+    if (exitCode !== null) throw new Error(`ended with ${exitCode}: ${command.err()}`);
+    return /^\}$/m.test(command.out()) && (JSON.parse(command.out()) as { nodes: Row[] }).nodes;
+  });
 }

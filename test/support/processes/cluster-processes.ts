@@ -1,24 +1,37 @@
-/**
- * A cluster as its operator sees it: a process for each node, directories that outlive them, and whoever
- * answers. Whatever a test starts ends with the test.
- */
+/** Node processes whose directories outlive them. Tests get their clusters from `fixtures.ts`. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePorts } from './free-ports.ts';
 import { type Client, connect } from '../../../src/client/client.ts';
-import { isReady, unlessRefused } from './refused.ts';
+import { unlessRefused } from './refused.ts';
 import { until } from '../condition.ts';
 import { digestOf, type DigestAt } from './digest.ts';
-import { temporaryFolder } from '../folder.ts';
-import { type Exit, type NodeOptions, NodeProcess } from './node-process.ts';
+import type { Exit } from '../faults/processes.ts';
+import { type NodeOptions, NodeProcess, type NodeSettings } from './node-process.ts';
 
-/** Elections are for leaders that are gone here, not for processes that wait for their turn. */
-const SETTINGS = { RAFT_ELECTION: '600ms', RAFT_HEARTBEAT: '60ms' };
-
-/** What takes a second takes many on a machine that has other things to do. */
+/** Raft timing at which a busy machine does not cause elections. */
+export const RELAXED_TIMING = { RAFT_ELECTION: '600ms', RAFT_HEARTBEAT: '60ms' };
 const PATIENCE_MS = 120_000;
+const HEALTHY_MS_MAX = 180_000;
 
-/** The members of a cluster as one of them shows them. */
+/** The options of a node apply to every node. */
+export interface ClusterOptions extends Omit<
+  NodeOptions,
+  'directory' | 'nodeId' | 'url' | 'outputFile'
+> {
+  /** Holds a data directory for each node. */
+  readonly folder: string;
+  /** Writes the output of each node to `ID.log` in the folder. */
+  readonly hasOutputFiles?: boolean;
+  /** Each founder keeps its HTTP port when it restarts. */
+  readonly hasFixedUrls?: boolean;
+  /** Returns the options that give a node its addresses and peers. Default: free ports on loopback. */
+  readonly locate?: (id: string) => Partial<NodeOptions>;
+}
+
+export type NodeReport = NonNullable<Awaited<ReturnType<typeof readReport>>>;
+
+/** One node's view of the membership. */
 export interface Members {
   readonly leader: string | null;
   readonly role: string;
@@ -28,116 +41,127 @@ export interface Members {
   readonly stores: Readonly<Record<string, string>>;
 }
 
-async function raftPortsOf(ids: readonly string[]): Promise<ReadonlyMap<string, number>> {
-  const ports = await freePorts(ids.length);
-  return new Map(ids.map((id, place) => [id, ports[place]!]));
+export function nodeIds(count: number): readonly string[] {
+  return Array.from({ length: count }, (_, at) => `node-${at + 1}`);
 }
 
+async function assignPorts(ids: readonly string[]): Promise<Ports> {
+  const ports = await freePorts(ids.length);
+  return new Map(ids.map((id, at) => [id, ports[at]!]));
+}
+
+type Ports = ReadonlyMap<string, number>;
+
 export class ClusterProcesses {
-  readonly #folder: string;
-  readonly #raftPorts: ReadonlyMap<string, number>;
-  readonly #peers: string;
-  /** Of every node that this starts. */
-  readonly #settings: Readonly<Record<string, string>>;
+  /** The founders, as a value of the setting PEERS. */
+  readonly peers: string;
+  readonly #options: ClusterOptions;
+  readonly #raftPorts: Ports;
+  readonly #httpPorts: Ports;
   readonly #nodes = new Map<string, NodeProcess>();
   #written = 0;
 
-  private constructor(
-    folder: string,
-    raftPorts: ReadonlyMap<string, number>,
-    settings: Readonly<Record<string, string>> = {},
-  ) {
-    this.#folder = folder;
-    this.#settings = { ...SETTINGS, ...settings };
+  private constructor(options: ClusterOptions, raftPorts: Ports, httpPorts: Ports) {
+    this.#options = options;
     this.#raftPorts = raftPorts;
-    this.#peers = [...raftPorts].map(([id, port]) => `${id}@127.0.0.1:1:${port}`).join(',');
+    this.#httpPorts = httpPorts;
+    this.peers = [...raftPorts].map(([id, port]) => `${id}@127.0.0.1:1:${port}`).join(',');
   }
 
-  /** Nodes of these names found a cluster. */
-  static async found(...ids: readonly string[]): Promise<ClusterProcesses> {
-    return ClusterProcesses.foundIn(await temporaryFolder(), ...ids);
-  }
-
-  /** The same, with settings for all of them. */
-  static async foundWith(
-    settings: Readonly<Record<string, string>>,
-    ...ids: readonly string[]
+  /** Assigns ports to the founders. Starts no process. */
+  static async plan(
+    founders: readonly string[],
+    options: ClusterOptions,
   ): Promise<ClusterProcesses> {
-    return ClusterProcesses.#founded(await temporaryFolder(), ids, settings);
-  }
-
-  /** The same, with a directory for each in a folder of the test. */
-  static async foundIn(folder: string, ...ids: readonly string[]): Promise<ClusterProcesses> {
-    return ClusterProcesses.#founded(folder, ids, {});
-  }
-
-  static async #founded(
-    folder: string,
-    ids: readonly string[],
-    settings: Readonly<Record<string, string>>,
-  ): Promise<ClusterProcesses> {
-    const cluster = new ClusterProcesses(folder, await raftPortsOf(ids), settings);
-    await Promise.all(ids.map((id) => cluster.start(id)));
-    await Promise.all(ids.map((id) => cluster.isReady(id)));
+    const httpPorts = await assignPorts(options.hasFixedUrls ? founders : []);
+    const cluster = new ClusterProcesses(options, await assignPorts(founders), httpPorts);
+    for (const id of founders) cluster.#createNode(id, cluster.peers);
     return cluster;
   }
 
-  /** Founders that have their ports, and that the test starts. */
-  static async planned(...ids: readonly string[]): Promise<ClusterProcesses> {
-    return new ClusterProcesses(await temporaryFolder(), await raftPortsOf(ids));
+  /** All nodes, running or not. */
+  get nodes(): readonly NodeProcess[] {
+    return [...this.#nodes.values()];
   }
 
-  /** No nodes yet: the test starts each with settings of its own. */
-  static async none(): Promise<ClusterProcesses> {
-    return new ClusterProcesses(await temporaryFolder(), new Map());
+  get urls(): readonly string[] {
+    return this.nodes.map(({ url }) => url);
   }
 
+  /** The ids of the running nodes. */
   get ids(): readonly string[] {
-    return [...this.#nodes].filter(([, { isRunning }]) => isRunning).map(([id]) => id);
+    return this.nodes.filter(({ isRunning }) => isRunning).map(({ id }) => id);
   }
 
   node(id: string): NodeProcess {
-    return this.#nodes.get(id)!;
+    const node = this.#nodes.get(id);
+    if (node === undefined) throw new Error(`there is no node ${id}`);
+    return node;
   }
 
   directory(id: string): string {
-    return join(this.#folder, id);
+    return this.#nodes.get(id)?.directory ?? join(this.#options.folder, id);
   }
 
-  /** Where other nodes reach one of the founders. */
+  /** Returns the Raft address of a founder. */
   address(id: string): string {
     return `127.0.0.1:${this.#raftPorts.get(id)}`;
   }
 
-  /** Starts a node, for the first time or again; it knows the founders unless it is told of other ways. */
+  /** Starts a new process for a node. `settings`, if given, replace the default PEERS. */
   async start(
     id: string,
-    settings?: Readonly<Record<string, string>>,
-    how: Pick<NodeOptions, 'under' | 'project'> = {},
+    settings?: NodeSettings,
+    options?: Pick<NodeOptions, 'under' | 'program'>,
   ): Promise<void> {
-    const port = this.#raftPorts.get(id) ?? 0;
-    const ways = settings ?? { PEERS: this.#peers };
-    const node = NodeProcess.launch({
-      directory: this.directory(id),
-      nodeId: id,
-      ...how,
-      settings: { ...this.#settings, RAFT_PORT: String(port), ...ways },
-    });
-    this.#nodes.set(id, node);
-    await node.listening();
+    await this.#createNode(id, settings ? undefined : this.peers, settings, options).start();
   }
 
-  async isReady(id: string): Promise<void> {
-    await until(`${id} is ready`, () => isReady(this.node(id)), PATIENCE_MS);
+  /** Starts the stopped nodes with the default PEERS and `settings`, and waits until all nodes are ready. */
+  async startAll(settings?: NodeSettings): Promise<void> {
+    const stopped = this.nodes.filter(({ isRunning }) => !isRunning);
+    await Promise.all(stopped.map(({ id }) => this.#createNode(id, this.peers, settings).start()));
+    await Promise.all(this.nodes.map((node) => node.ready()));
+  }
+
+  #createNode(
+    id: string,
+    peers?: string,
+    settings?: NodeSettings,
+    options?: Partial<NodeOptions>,
+  ): NodeProcess {
+    const { folder, hasOutputFiles, locate, ...shared } = this.#options;
+    const location = locate ? locate(id) : this.#locateOnLoopback(id, peers);
+    const node = new NodeProcess({
+      nodeId: id,
+      directory: join(folder, id),
+      ...(hasOutputFiles && { outputFile: join(folder, `${id}.log`) }),
+      ...shared,
+      ...location,
+      ...options,
+      settings: { ...location.settings, ...shared.settings, ...settings },
+    });
+    this.#nodes.set(id, node);
+    return node;
+  }
+
+  #locateOnLoopback(id: string, PEERS?: string): Partial<NodeOptions> {
+    const [raft = 0, http = 0] = [this.#raftPorts.get(id), this.#httpPorts.get(id)];
+    const settings = { PEERS, RAFT_PORT: String(raft), P2P_PORT: String(http) };
+    return http === 0 ? { settings } : { settings, url: `http://127.0.0.1:${http}` };
+  }
+
+  ready(id: string): Promise<void> {
+    return this.node(id).ready();
   }
 
   async kill(id: string): Promise<void> {
     await this.node(id).kill();
   }
 
-  /** The disk of a node that is gone is gone, too. */
+  /** Deletes the data directory of a stopped node. */
   async empty(id: string): Promise<void> {
-    await rm(this.directory(id), { recursive: true });
+    await rm(this.directory(id), { recursive: true, force: true });
   }
 
   async stop(): Promise<readonly Exit[]> {
@@ -157,69 +181,93 @@ export class ClusterProcesses {
     };
   }
 
-  /** Who leads, once everybody who runs agrees. */
+  /** Waits until all running nodes name the same leader, and that leader has not been stopped. */
   leader(): Promise<string> {
-    return until(
-      'everybody knows the same leader',
-      async () => {
-        const seen = await Promise.all(this.ids.map((id) => this.members(id)));
-        const leaders = new Set(seen.map(({ leader }) => leader));
-        const [leader] = leaders;
-        return leaders.size === 1 && leader !== null && leader;
-      },
-      PATIENCE_MS,
-    );
+    return until('all nodes name the same leader', async () => {
+      const seen = await Promise.all(this.ids.map((id) => this.node(id).request('/v1/raft')));
+      const [leader, ...others] = new Set(seen.map((response) => response?.body['leader_id']));
+      if (typeof leader !== 'string' || others.length > 0) return false;
+      return this.#nodes.get(leader)?.isRunning !== false && leader;
+    });
   }
 
-  /** A client that knows one node only, so that a test says who is asked. */
-  #client(at: string): Client {
-    return connect(this.node(at).url, { timeoutMs: PATIENCE_MS });
+  /** Returns a client of one node, or of all nodes. */
+  client(at?: string): Client {
+    return connect(at === undefined ? this.urls : this.node(at).url, { timeoutMs: PATIENCE_MS });
   }
 
   /** Adds an item of work at a node. */
   async write(at: string): Promise<string> {
     this.#written += 1;
-    const { work_id } = await this.#client(at).work.add({ work_id: `w-${this.#written}` });
+    const { work_id } = await this.client(at).work.add({ work_id: `w-${this.#written}` });
     return work_id;
   }
 
-  /** The status of a linearizable read, as soon as somebody leads: 200 where the item is there. */
+  /** Reads an item linearizably. Returns 200 if it exists, and 404 if not. */
   async reads(at: string, work_id: string): Promise<number> {
-    return (await this.#client(at).work.get(work_id)) === undefined ? 404 : 200;
+    return (await this.client(at).work.get(work_id)) === undefined ? 404 : 200;
   }
 
-  /** Asks a node for a change until it is made. @throws when it is refused for good */
+  /** Repeats an administrative request until it succeeds. @throws if the refusal is permanent */
   async change(at: string, path: string, body: object): Promise<void> {
     const method = path === '/v1/voters' ? 'PUT' : 'POST';
     const call = { method, path, body, isKeyless: true } as const;
     await until(`${path} ${JSON.stringify(body)}`, () =>
-      unlessRefused(this.#client(at).request(call, { retry: false }), [409, 503, 504]),
+      unlessRefused(this.client(at).request(call, { retry: false }), [409, 503, 504]),
     );
   }
 
-  /** What everybody who runs holds, once it is the same. */
+  /** Waits until all running nodes have the same digest at the same index. */
   agreed(): Promise<DigestAt> {
-    return until(
-      'all hold the same',
-      async () => {
-        const seen = await Promise.all(this.ids.map((id) => digestOf(this.node(id).url)));
-        const [first, ...others] = seen;
-        const same = others.every(
-          ({ index, digest }) => index === first?.index && digest === first.digest,
-        );
-        return same && first;
-      },
-      PATIENCE_MS,
-    );
+    return until('all nodes have the same digest', async () => {
+      const seen = await Promise.all(this.ids.map((id) => digestOf(this.node(id).url)));
+      return new Set(seen.map(({ index, digest }) => `${index} ${digest}`)).size === 1 && seen[0];
+    });
   }
 
-  /** How often each item was added, by the log of a node. */
+  /** Returns the reports of the nodes that respond. */
+  async reports(): Promise<readonly NodeReport[]> {
+    const seen = await Promise.all(this.ids.map((id) => readReport(this.node(id))));
+    return seen.filter((report) => report !== undefined);
+  }
+
+  /** Waits until every node runs, votes and has the complete log, and all have the same leader and digest. */
+  async healthy(): Promise<NodeReport> {
+    let seen: readonly NodeReport[] = [];
+    const look = async () => {
+      seen = await this.reports();
+      const states = new Set(
+        seen.map(({ index, digest, leader }) => `${index} ${digest} ${leader}`),
+      );
+      const complete = seen.filter(
+        ({ leader, voters, history }) =>
+          leader !== null && voters.length === seen.length && history?.state === 'whole',
+      );
+      return complete.length === this.#nodes.size && states.size === 1 && seen[0];
+    };
+    return until('the cluster is healthy', look, HEALTHY_MS_MAX).catch(({ message }: Error) => {
+      throw new Error(`${message}\n${JSON.stringify(seen, undefined, 1)}`);
+    });
+  }
+
+  /** Counts how often each item was added, according to a node's log. */
   async additions(at: string): Promise<ReadonlyMap<string, number>> {
     const counts = new Map<string, number>();
-    const { items } = await this.#client(at).log.read({ types: ['add_work'], limit: 1000 });
-    // A retry that came through after all is an entry, too, and says so: it was not applied again.
+    const { items } = await this.client(at).log.read({ types: ['add_work'], limit: 1000 });
+    // A retry can be logged too, but with another outcome.
     for (const { subject = '' } of items.filter(({ outcome }) => outcome === 'applied'))
       counts.set(subject, (counts.get(subject) ?? 0) + 1);
     return counts;
   }
+}
+
+/** Summarizes `/status`. Returns undefined if the node does not respond in time. */
+export async function readReport(node: NodeProcess) {
+  const response = await node.request('/status');
+  if (response?.status !== 200) return undefined;
+  const { position, digest, group, snapshots } = response.body as Awaited<
+    ReturnType<Client['cluster']['status']>
+  >;
+  const [leader, isTakingSnapshot] = [group.leader_id ?? null, snapshots.in_progress];
+  return { ...group, id: node.id, index: position.index, digest, leader, isTakingSnapshot };
 }

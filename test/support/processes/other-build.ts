@@ -1,6 +1,7 @@
 /** A build with a defence removed: what the tests of that defence must notice. */
 import assert from 'node:assert/strict';
-import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
+import { programIn } from './quorate-command.ts';
 import { join } from 'node:path';
 import { temporaryFolder } from '../folder.ts';
 
@@ -13,7 +14,7 @@ export interface Removal {
   readonly instead: string;
 }
 
-/** @returns the folder of a project whose `dist` lacks the defence */
+/** Returns the program of a copy of this build that lacks the defence. */
 export async function buildWithout({ file, text, instead }: Removal): Promise<string> {
   const folder = await temporaryFolder();
   await cp(join(PROJECT, 'dist'), join(folder, 'dist'), { recursive: true });
@@ -25,9 +26,8 @@ export async function buildWithout({ file, text, instead }: Removal): Promise<st
   await writeFile(path, compiled.replace(text, instead));
   // The bundle contains its own copy of the file, so this entry point loads the compiled modules instead.
   const main = await readFile(join(PROJECT, 'src', 'cli', 'main.ts'), 'utf8');
-  await writeFile(join(folder, 'dist', 'cli', 'main.js'), main.replaceAll(".ts'", ".js'"));
-  await rm(join(folder, 'dist', 'precompiled'), { recursive: true });
-  return folder;
+  await writeFile(programIn(folder), main.replaceAll(".ts'", ".js'"));
+  return programIn(folder);
 }
 
 /** A store that tells everybody that it synced, and never does. */

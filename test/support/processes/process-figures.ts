@@ -48,13 +48,6 @@ export function diskFlushes(): number {
   return whole.reduce((sum, fields) => sum + Number(fields[18] ?? Number.NaN), 0);
 }
 
-/** Context switches of a process, voluntary and not: what an idle process costs besides ticks. */
-export async function switchesOf(pid: number): Promise<number> {
-  const status = await readFile(`/proc/${pid}/status`, 'utf8');
-  const counts = [...status.matchAll(/ctxt_switches:\s+(\d+)/g)].map(([, count]) => Number(count));
-  return counts.reduce((sum, count) => sum + count, 0);
-}
-
 export interface MachineFacts {
   readonly cores: number;
   readonly cpu: string;

@@ -4,7 +4,12 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
-const MAIN = join(import.meta.dirname, '../../../dist/cli/main.js');
+/** Returns the entry point of the build in a project folder. */
+export function programIn(project: string): string {
+  return join(project, 'dist', 'cli', 'main.js');
+}
+
+export const PROGRAM = programIn(join(import.meta.dirname, '../../..'));
 
 export interface CommandEnd {
   readonly code: number;
@@ -14,7 +19,7 @@ export interface CommandEnd {
 
 export async function quorate(...words: readonly string[]): Promise<CommandEnd> {
   const env = { PATH: process.env['PATH'] };
-  const child = spawn(process.execPath, [MAIN, ...words], {
+  const child = spawn(process.execPath, [PROGRAM, ...words], {
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
   });

@@ -26,7 +26,7 @@ const WARM_UP_MS = 2_000;
 const MINUTE_MS = 60_000;
 
 /** An hour of this would fill a disk. */
-const found = quorateWith({ QUORATE_LOG_RETENTION: '500000 entries' });
+const found = quorateWith({ LOG_RETENTION: '500000 entries' });
 /** What it takes is found out within seconds, and looked up afterwards: there the whole log is kept. */
 const SIDE = {
   found: quorate,

@@ -13,11 +13,11 @@ import { killLeaders } from './failover.ts';
 function quorateOnEtcd(nodes: number): Founding {
   return async (directory, settings) => {
     const store = await etcd()(directory, settings);
-    const env = {
-      QUORATE_CONSENSUS_MODE: 'etcd',
-      QUORATE_ETCD_ENDPOINTS: store.members.map(({ url }) => url).join(','),
+    const nodeSettings = {
+      CONSENSUS_MODE: 'etcd',
+      ETCD_ENDPOINTS: store.members.map(({ url }) => url).join(','),
     };
-    return { ...(await quorateWith(env, nodes)(directory, settings)), store };
+    return { ...(await quorateWith(nodeSettings, nodes)(directory, settings)), store };
   };
 }
 

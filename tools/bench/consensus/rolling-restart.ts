@@ -1,5 +1,10 @@
 /** How long writes take while `quorate rolling-restart` restarts five nodes with default settings. */
-import { SupervisedCluster } from '../../../test/support/processes/supervised-cluster.ts';
+import {
+  findFailures,
+  planSupervised,
+  runRollingRestart,
+  writeDuring,
+} from '../../../test/support/processes/rolling-restart.ts';
 import { figure } from '../../table.ts';
 import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
 import { quiet } from '../harness/quiet.ts';
@@ -24,17 +29,17 @@ interface Round {
 
 async function runRound({ program, force }: Settings, folder: string): Promise<Round> {
   await quiet(force);
-  const cluster = await SupervisedCluster.prepare({ folder, program, size: NODES, settings: [] });
+  const cluster = await planSupervised(folder, NODES, program);
   try {
-    await cluster.start();
+    await cluster.startAll();
     const began = performance.now();
-    const restarting = cluster.restart();
-    const writes = await cluster.writeDuring(restarting, INTERVAL_MS);
+    const restarting = runRollingRestart(cluster, folder, program);
+    const writes = await writeDuring(cluster, restarting, INTERVAL_MS);
     const seconds = (performance.now() - began) / 1000;
     const { code, stdout, stderr } = await restarting;
     const failures = [
       ...(code === 0 ? [] : [stderr + stdout]),
-      ...(await cluster.failuresOf(writes)),
+      ...(await findFailures(cluster, writes)),
     ];
     return { ms: writes.map(({ ms }) => ms).sort((one, other) => one - other), seconds, failures };
   } finally {

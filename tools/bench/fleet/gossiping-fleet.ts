@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
-import { Nodes } from '../../demo/nodes.ts';
+import { planDemoCluster } from '../../demo/nodes.ts';
 import { cpuSeconds } from '../../../test/support/processes/process-figures.ts';
+import type { ClusterProcesses } from '../../../test/support/processes/cluster-processes.ts';
 import { drawTokens, writeTokens } from '../../../test/support/processes/tokens.ts';
 
 export const VOTERS = 5;
@@ -31,23 +32,19 @@ export class GossipingFleet {
   /** Those that were reported dead while they ran. */
   readonly falselyDead = new Set<string>();
   readonly #children: ChildProcess[] = [];
-  #nodes: Nodes | undefined;
+  #cluster: ClusterProcesses | undefined;
 
   async startQuorate(directory: string, program: string): Promise<void> {
     const [tokensFile, tokens] = [join(directory, 'tokens.json'), drawTokens()];
     writeTokens(tokensFile, tokens);
-    const env = { QUORATE_MEMBERSHIP_MODE: 'swim', QUORATE_RAFT_SNAPSHOT_INTERVAL: '1m' };
-    this.#nodes = await Nodes.planned(directory, VOTERS, {
-      tokensFile,
-      token: tokens.watcher,
-      env,
-    });
-    await this.#nodes.start();
+    const nodeSettings = { MEMBERSHIP_MODE: 'swim', RAFT_SNAPSHOT_INTERVAL: '1m' };
+    this.#cluster = await planDemoCluster(directory, VOTERS, tokensFile, nodeSettings);
+    await this.#cluster.startAll();
     const words = [
       program,
       'agent',
       '--join',
-      this.#nodes.urls.join(','),
+      this.#cluster.urls.join(','),
       `--token=${tokens.workers}`,
       '--show-members',
     ];
@@ -119,7 +116,7 @@ export class GossipingFleet {
       const metrics = await (await fetch(`${url}/metrics`)).text();
       return Number(/^quorate_gossip_bytes_total\{direction="sent"\} (\d+)/m.exec(metrics)?.[1]);
     };
-    return mean(await Promise.all(this.#nodes!.urls.map(sentBy)));
+    return mean(await Promise.all(this.#cluster!.urls.map(sentBy)));
   }
 
   async stop(): Promise<void> {
@@ -127,7 +124,7 @@ export class GossipingFleet {
     await Promise.all(
       this.#children.filter((child) => child.kill('SIGKILL')).map((child) => once(child, 'exit')),
     );
-    await this.#nodes?.stop();
+    await this.#cluster?.stop();
   }
 
   #spawn(program: string, words: readonly string[]): ChildProcess {

@@ -271,7 +271,7 @@ async function run(cluster: Cluster, directory: string, settings: Settings): Pro
 }
 
 async function keepFiles(cluster: Cluster, directory: string, report: Report): Promise<Report> {
-  await Promise.all(cluster.members.map((member) => member.terminate()));
+  await Promise.all(cluster.members.map((member) => member.stop()));
   const kept = `${directory}-failed`;
   await cp(directory, kept, { recursive: true });
   return { ...report, notes: [...report.notes, `logs, records and data are kept in ${kept}`] };

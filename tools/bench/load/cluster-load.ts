@@ -159,7 +159,7 @@ async function measured(running: Running): Promise<ClusterRound> {
 /** The load ends when nobody it is connected to is there. A profile is only written in an orderly end. */
 async function over({ side, cluster }: Running, leader: Member, settings: Settings): Promise<void> {
   const victims = side.spread === 'all' || !side.isOurs ? cluster.members : [leader];
-  const end = side.isOurs && settings.profile !== undefined ? 'terminate' : 'kill';
+  const end = side.isOurs && settings.profile !== undefined ? 'stop' : 'kill';
   await Promise.all(victims.map((member) => member[end]()));
 }
 
@@ -184,7 +184,7 @@ export async function lostInAll(cluster: Cluster, orders: Orders): Promise<strin
 /** All hold the same and are stopped in order. */
 async function rested(cluster: Cluster): Promise<void> {
   await until('all hold the same', () => areSame(cluster), SAME_MS_MAX);
-  await Promise.all(running(cluster).map((member) => member.terminate()));
+  await Promise.all(running(cluster).map((member) => member.stop()));
 }
 
 async function areSame(cluster: Cluster): Promise<boolean> {

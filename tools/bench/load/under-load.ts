@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '../../../src/client/client.ts';
-import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+import { NodeProcess } from '../../../test/support/processes/node-process.ts';
 import {
   cpuSeconds,
   diskFlushes,
@@ -14,6 +14,7 @@ import {
 } from '../../../test/support/processes/process-figures.ts';
 import { entriesOf, openLog } from '../../read-log.ts';
 import { type Settings, withDirectory } from '../harness/benchmark.ts';
+import { fsyncsOf, nodeOptionsOf } from '../systems/quorate.ts';
 import { compiled } from '../harness/compiled.ts';
 import type { LoadNews, Orders } from './load.ts';
 import { OthersLoad, quiet } from '../harness/quiet.ts';
@@ -33,13 +34,7 @@ export interface LoadRound extends Rates {
 }
 
 export type LoadProgram =
-  | 'stream-load'
-  | 'http-load'
-  | 'grpc-load'
-  | 'failover-load'
-  | 'client-load'
-  | 'endurance-load'
-  | 'bullmq-load';
+  'stream-load' | 'grpc-load' | 'failover-load' | 'client-load' | 'endurance-load' | 'bullmq-load';
 
 type News<Kind extends LoadNews['kind']> = Extract<LoadNews, { readonly kind: Kind }>;
 
@@ -64,11 +59,6 @@ export function startLoad(program: LoadProgram): ChildProcess {
   return fork(compiled(`load/${program}`), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
 }
 
-export async function fsyncsOf(node: NodeProcess): Promise<number> {
-  const { log } = await connect(node.url).cluster.status();
-  return log.totals.fsyncs;
-}
-
 async function sample(node: NodeProcess): Promise<Counters> {
   const [cpu, syncs] = await Promise.all([cpuSeconds(node.pid), fsyncsOf(node)]);
   return { cpu, syncs, flushes: diskFlushes() };
@@ -82,9 +72,7 @@ export function nodeOn(directory: string, settings: Settings): NodeProcess {
   return new NodeProcess({
     directory: join(directory, 'data'),
     outputFile: join(directory, 'node.log'),
-    program: settings.program,
-    execArguments:
-      settings.profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', settings.profile],
+    ...nodeOptionsOf(settings),
   });
 }
 
@@ -143,10 +131,10 @@ async function measured(running: Running): Promise<LoadRound> {
   ];
   const ended = hear(load, 'ended');
   // A profile is only written by a process that may end by itself; otherwise the node dies as it writes.
-  await (settings.profile === undefined ? node.kill() : node.terminate());
+  await (settings.profile === undefined ? node.kill() : node.stop());
   const { acknowledged, refused, firstRefusal } = await ended;
   const restartMs = await node.start();
-  await node.terminate();
+  await node.stop();
   const failures = await lostOf(orders, join(directory, 'data'));
   if (refused > 0) failures.push(`${refused} commands were refused, the first: ${firstRefusal}`);
   return {

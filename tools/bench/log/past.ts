@@ -11,8 +11,8 @@ import { type Client, connect } from '../../../src/client/client.ts';
 import { snapshotDirectory } from '../../../src/log/recovery/open.ts';
 import { SnapshotStore } from '../../../src/log/snapshots/snapshot-file.ts';
 import { killView, viewOf } from '../../../test/support/processes/past-view.ts';
+import type { NodeProcess } from '../../../test/support/processes/node-process.ts';
 import { cpuSeconds, memoryOf } from '../../../test/support/processes/process-figures.ts';
-import type { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
 import { between, type Random, seeded } from '../../../test/support/random.ts';
 import { MAIN } from '../../read-log.ts';
 import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
@@ -193,7 +193,7 @@ async function measure(directory: string, settings: Settings): Promise<Report> {
       settings.say(`round ${at}: first read ${Math.round(rounds.at(-1)!.first)} ms`);
     }
   } finally {
-    await node.terminate();
+    await node.stop();
   }
   const { number, name, title } = past;
   const notes = [

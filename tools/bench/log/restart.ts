@@ -22,7 +22,7 @@ async function startOnce(directory: string, settings: Settings): Promise<Start> 
   const ms = await node.start();
   const { rss } = await memoryOf(node.pid);
   const status = await connect(node.url).cluster.status();
-  await node.terminate();
+  await node.stop();
   return { ms, rss, digest: status.digest, index: status.position.index };
 }
 

@@ -120,7 +120,7 @@ async function measure(directory: string, settings: Settings): Promise<Report> {
       figures.push(await figureOf(explainProbe(client), failures));
     }
   } finally {
-    await node.terminate();
+    await node.stop();
   }
   const { number, name, title } = why;
   const notes = [`${log.index} entries, with the search filters built`];

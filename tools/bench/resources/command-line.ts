@@ -8,7 +8,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+import { NodeProcess } from '../../../test/support/processes/node-process.ts';
 import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
 import type { Figure, Report } from '../harness/report.ts';
 import { ratios, series } from '../harness/series.ts';
@@ -155,14 +155,19 @@ async function figuresOf(place: Place, count: number): Promise<readonly Figure[]
 
 async function run({ program, rounds }: Settings, folder: string): Promise<Report> {
   const outputFile = join(folder, 'node.log');
-  const node = new NodeProcess({ directory: join(folder, 'data'), outputFile, program });
+  const node = new NodeProcess({
+    directory: join(folder, 'data'),
+    outputFile,
+    program,
+    isForTool: true,
+  });
   await node.start();
   try {
     await writeFile(join(folder, 'items.csv'), 'id\nw1\n');
     const figures = await figuresOf({ program, folder, url: node.url }, rounds);
     return { ...NAMES, figures, notes: ['user and system time of all threads'], failures: [] };
   } finally {
-    await node.terminate();
+    await node.stop();
   }
 }
 

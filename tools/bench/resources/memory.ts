@@ -12,7 +12,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+import type { NodeProcess } from '../../../test/support/processes/node-process.ts';
 import { cpuSeconds, memoryOf } from '../../../test/support/processes/process-figures.ts';
 import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';
 import type { Orders } from '../load/load.ts';
@@ -159,7 +159,7 @@ export const memory: Benchmark = {
           failures,
         };
       } finally {
-        await node.terminate();
+        await node.stop();
       }
     }),
 };

@@ -32,7 +32,7 @@ export interface Member {
   start(): Promise<unknown>;
   kill(): Promise<unknown>;
   /** In order. */
-  terminate(): Promise<unknown>;
+  stop(): Promise<unknown>;
   standing(): Promise<NodeReport | undefined>;
   /** Batches it made durable since it began. */
   fsyncs(): Promise<number>;
@@ -63,7 +63,7 @@ export function withCluster<Result>(
       return await use(cluster, directory);
     } finally {
       for (const { pid } of running(cluster)) process.kill(pid, 'SIGCONT');
-      const end = settings.profile === undefined ? 'kill' : 'terminate';
+      const end = settings.profile === undefined ? 'kill' : 'stop';
       await Promise.all(running(cluster).map((member) => member[end]()));
       await Promise.all(allRunning(cluster).map((member) => member.kill()));
     }

@@ -77,7 +77,7 @@ class EtcdMember implements Member {
     return this.#child.kill();
   }
 
-  terminate(): Promise<Exit> {
+  stop(): Promise<Exit> {
     return this.#child.stop();
   }
 

@@ -1,126 +1,60 @@
-/** Three of our nodes, as an operator would start them: their defaults, and a list of peers. */
-import { join } from 'node:path';
-import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
-import { freePorts } from '../../../test/support/processes/free-ports.ts';
-import { NodeProcess } from '../../../test/support/processes/restartable-node.ts';
+/** Quorate as a system under test: default settings, and a list of peers. */
+import { connect } from '../../../src/client/client.ts';
+import {
+  type ClusterOptions,
+  ClusterProcesses,
+  nodeIds,
+  readReport,
+} from '../../../test/support/processes/cluster-processes.ts';
+import type {
+  NodeOptions,
+  NodeProcess,
+  NodeSettings,
+} from '../../../test/support/processes/node-process.ts';
 import { NODE_ID } from '../../read-log.ts';
-import { asked, type Cluster, type Founding, type Member, type NodeReport } from './cluster.ts';
 import type { Settings } from '../harness/benchmark.ts';
+import type { Founding, Member } from './cluster.ts';
 
 const NODES = 3;
-const ALONE: Readonly<Record<string, string>> = { QUORATE_NODE_ID: NODE_ID };
 
-class QuorateMember implements Member {
-  readonly id: string;
-  readonly directory: string;
-  readonly #process: NodeProcess;
+export const quorate = quorateWith({});
+/** Each node keeps its HTTP port when it restarts, for clients that are given the addresses once. */
+export const quorateOnFixedPorts = defineCluster(nodeIds(NODES), { hasFixedUrls: true });
+/** One node without peers. */
+export const quorateAlone = defineCluster([NODE_ID], { locate: () => ({}) });
 
-  constructor(id: string, directory: string, process: NodeProcess) {
-    this.id = id;
-    this.directory = directory;
-    this.#process = process;
-  }
-
-  get url(): string {
-    return this.#process.url;
-  }
-
-  get pid(): number {
-    return this.#process.pid;
-  }
-
-  get isRunning(): boolean {
-    return this.#process.isRunning;
-  }
-
-  start(): Promise<number> {
-    return this.#process.start();
-  }
-
-  kill(): Promise<void> {
-    return this.#process.kill();
-  }
-
-  terminate(): Promise<number | null> {
-    return this.#process.terminate();
-  }
-
-  async standing(): Promise<NodeReport | undefined> {
-    const text = await asked(`${this.url}/status`);
-    if (text === undefined) return undefined;
-    const { position, group } = JSON.parse(text) as {
-      readonly position: { readonly index: number };
-      readonly group: { readonly term: number; readonly leader_id?: string };
-    };
-    return { leader: group.leader_id ?? '', term: group.term, index: position.index };
-  }
-
-  async fsyncs(): Promise<number> {
-    const { log } = JSON.parse((await asked(`${this.url}/status`)) ?? '') as {
-      readonly log: { readonly totals: { readonly fsyncs: number } };
-    };
-    return log.totals.fsyncs;
-  }
-
-  transfer(): Promise<string | undefined> {
-    return asked(`${this.url}/v1/raft/transfer`, {});
-  }
+export function quorateWith(settings: NodeSettings, nodes = NODES): Founding {
+  return defineCluster(nodeIds(nodes), { settings });
 }
 
-export const quorate: Founding = (directory, settings) => founded(directory, settings, {});
-
-/** With settings of its own. */
-export function quorateWith(env: Readonly<Record<string, string>>, nodes = NODES): Founding {
-  const anyPorts = Array.from({ length: nodes }, () => 0);
-  return (directory, settings) => founded(directory, settings, env, anyPorts);
-}
-
-/** With this many voters. */
 export function quorateOf(voters: number): Founding {
   return quorateWith({}, voters);
 }
 
-/** Each node keeps its HTTP port when it restarts, for clients that are given the addresses once. */
-export const quorateOnFixedPorts: Founding = async (directory, settings) =>
-  founded(directory, settings, {}, await freePorts(NODES));
-
-/** One node that is asked for no more: it agrees with itself. */
-export const quorateAlone: Founding = (directory, settings) =>
-  Promise.resolve({ label: 'Quorate', members: [memberOf(directory, NODE_ID, settings, ALONE)] });
-
-function memberOf(
-  directory: string,
-  id: string,
-  { program, profile }: Settings,
-  env: Readonly<Record<string, string>>,
-): Member {
-  const process = new NodeProcess({
-    directory: join(directory, id),
-    outputFile: join(directory, `${id}.log`),
-    program,
-    execArguments: profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile],
-    env,
-  });
-  return new QuorateMember(id, join(directory, id), process);
+export function nodeOptionsOf({ program, profile }: Settings): Partial<NodeOptions> {
+  const flags = profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile];
+  return { program, flags, isForTool: true };
 }
 
-async function founded(
-  directory: string,
-  settings: Settings,
-  env: Readonly<Record<string, string>>,
-  httpPorts: readonly number[] = Array.from({ length: NODES }, () => 0),
-): Promise<Cluster> {
-  const ports = await allocatePorts(0, httpPorts.length);
-  const peers = ports.map((port, at) => `node-${at + 1}@127.0.0.1:1:${port}`).join(',');
-  const members = ports.map((port, at) => {
-    const id = `node-${at + 1}`;
-    return memberOf(directory, id, settings, {
-      QUORATE_P2P_PORT: String(httpPorts[at]),
-      ...env,
-      QUORATE_NODE_ID: id,
-      QUORATE_PEERS: peers,
-      QUORATE_RAFT_PORT: String(port),
-    });
+export async function fsyncsOf(node: NodeProcess): Promise<number> {
+  return (await connect(node.url).cluster.status()).log.totals.fsyncs;
+}
+
+function defineCluster(ids: readonly string[], options: Partial<ClusterOptions>): Founding {
+  return async (folder, settings) => {
+    const shared = { ...nodeOptionsOf(settings), ...options, folder, hasOutputFiles: true };
+    const { nodes } = await ClusterProcesses.plan(ids, shared);
+    return { label: 'Quorate', members: nodes.map(addProbes) };
+  };
+}
+
+function addProbes(node: NodeProcess): Member {
+  return Object.assign(node, {
+    standing: async () => {
+      const report = await readReport(node);
+      return report && { ...report, leader: report.leader ?? '' };
+    },
+    fsyncs: () => fsyncsOf(node),
+    transfer: () => node.request('/v1/raft/transfer', 'POST', {}),
   });
-  return { label: 'Quorate', members };
 }

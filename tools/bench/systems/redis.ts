@@ -87,7 +87,7 @@ class RedisMember implements Member {
     return this.#child.kill();
   }
 
-  terminate(): Promise<Exit> {
+  stop(): Promise<Exit> {
     return this.#child.stop();
   }
 

@@ -5,8 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { seeded } from '../../../test/support/random.ts';
-import { Nodes } from '../nodes.ts';
+import { planDemoCluster } from '../nodes.ts';
 import { drawToken, writeAccess } from '../../../test/support/processes/tokens.ts';
+import type { ClusterProcesses } from '../../../test/support/processes/cluster-processes.ts';
 import { PartyProcess } from './parties.ts';
 import type { Part } from './party-process.ts';
 import { Receiver } from './receiver.ts';
@@ -55,7 +56,7 @@ function partsOf({ gates, datacenters }: CastOptions): readonly PartName[] {
 /** What is there before anybody starts. */
 interface Props {
   readonly directory: string;
-  readonly nodes: Nodes;
+  readonly cluster: ClusterProcesses;
   readonly receiver: Receiver;
   /** By name. */
   readonly tokens: ReadonlyMap<string, string>;
@@ -63,7 +64,7 @@ interface Props {
 
 export class Cast {
   readonly directory: string;
-  readonly nodes: Nodes;
+  readonly cluster: ClusterProcesses;
   readonly receiver: Receiver;
   readonly stopping = new AbortController();
   processes: readonly PartyProcess[] = [];
@@ -74,10 +75,10 @@ export class Cast {
   readonly #tokens: ReadonlyMap<string, string>;
   #started: readonly Promise<PartyProcess>[] = [];
 
-  private constructor(options: CastOptions, { directory, nodes, receiver, tokens }: Props) {
+  private constructor(options: CastOptions, { directory, cluster, receiver, tokens }: Props) {
     this.#options = options;
     this.directory = directory;
-    this.nodes = nodes;
+    this.cluster = cluster;
     this.receiver = receiver;
     this.#tokens = tokens;
     // Every request and every pause of the workers listens to it.
@@ -94,13 +95,12 @@ export class Cast {
       tokensFile,
       [...tokens].map(([actor, token]) => ({ actor, role: roleOf(actor), token })),
     );
-    const access = { tokensFile, token: String(tokens.get(WATCHER)) };
-    const nodes = await Nodes.planned(directory, NODES, access);
-    return new Cast(options, { directory, nodes, receiver: await Receiver.open(), tokens });
+    const cluster = await planDemoCluster(directory, NODES, tokensFile);
+    return new Cast(options, { directory, cluster, receiver: await Receiver.open(), tokens });
   }
 
   /** A client that only reads. @param urls the nodes that it asks */
-  watcher(urls = this.nodes.urls): Client {
+  watcher(urls = this.cluster.urls): Client {
     return this.#clientOf(WATCHER, urls);
   }
 
@@ -114,7 +114,7 @@ export class Cast {
     this.working = Promise.all(this.workers.map((worker) => worker.run()));
     // A fault shows where it is awaited; until then it must not end the process.
     this.working.catch(() => undefined);
-    const { urls } = this.nodes;
+    const { urls } = this.cluster;
     this.#started = parts.flatMap((part) =>
       part.kind === 'worker' ? [] : [this.#process({ ...part, urls })],
     );
@@ -135,7 +135,7 @@ export class Cast {
   async close(): Promise<void> {
     await this.endParties();
     this.receiver.close();
-    await Promise.all(this.nodes.all.map(({ process }) => process.kill()));
+    await Promise.all(this.cluster.nodes.map((node) => node.kill()));
   }
 
   #clientOf(name: string, urls: readonly string[]): Client {
@@ -143,7 +143,7 @@ export class Cast {
   }
 
   #worker(name: string, datacenter: string, place: number): Worker {
-    const quorate = this.#clientOf(name, this.nodes.urls);
+    const quorate = this.#clientOf(name, this.cluster.urls);
     const random = seeded(this.#options.seed + place);
     return new Worker({ name, datacenter, quorate, random, signal: this.stopping.signal });
   }

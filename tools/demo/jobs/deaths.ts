@@ -5,10 +5,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '../../../src/client/client.ts';
 import { between, type Random } from '../../../test/support/random.ts';
-import type { Nodes } from '../nodes.ts';
 import type { Screen } from '../screen.ts';
 import type { PartyProcess } from './parties.ts';
 import type { Place, Progress } from './progress.ts';
+import type { ClusterProcesses } from '../../../test/support/processes/cluster-processes.ts';
 
 const LOOK_MS = 50;
 
@@ -31,7 +31,7 @@ export interface DeathOptions {
   readonly parts: { readonly inPlace: number; readonly inAll: number };
   readonly quorate: Client;
   readonly parties: readonly PartyProcess[];
-  readonly nodes: Nodes;
+  readonly cluster: ClusterProcesses;
   readonly screen: Screen;
   readonly signal: AbortSignal;
 }
@@ -97,16 +97,16 @@ export class Deaths {
   }
 
   async #killNode(moment: number): Promise<Death> {
-    const { nodes, screen, signal } = this.#options;
+    const { cluster, screen, signal } = this.#options;
     await this.#reached(moment);
-    const { id: killed, process } = await nodes.leader();
-    await process.kill();
+    const killed = await cluster.leader();
+    await cluster.kill(killed);
     screen.say(screen.paint('red', `killed ${killed}, which led the log`));
-    const { id: successor } = await nodes.leader();
+    const successor = await cluster.leader();
     screen.say(`${successor} leads the log`);
     // Nothing is started any more that nobody would stop.
     signal.throwIfAborted();
-    await process.start();
+    await cluster.start(killed);
     screen.say(`${killed} is back on the same directory`);
     return { what: 'node', killed, successor };
   }

@@ -20,6 +20,7 @@ import type { Submission } from './gate.ts';
 import { Progress } from './progress.ts';
 import { claimsOf } from './claims.ts';
 import { liveTables, type ReplayedTables, replayedTables } from './tables.ts';
+import { readSettledDigests } from '../nodes.ts';
 
 const JOBS = 6;
 const TEST = { workflows: 2, requests: 500 };
@@ -49,8 +50,11 @@ export class Scenario {
 
   /** Where those who run have written what went wrong. */
   get outputs(): readonly string[] {
-    const { nodes, processes } = this.#cast;
-    return [...nodes.all, ...processes].map(({ output }) => output);
+    const { cluster, processes } = this.#cast;
+    return [
+      ...cluster.nodes.map(({ options }) => options.outputFile!),
+      ...processes.map(({ output }) => output),
+    ];
   }
 
   async close(): Promise<void> {
@@ -63,14 +67,16 @@ export class Scenario {
     await this.#start();
     const deaths = await this.#play();
     this.screen.end();
-    const { nodes, receiver, workers } = this.#cast;
+    const { cluster, receiver, workers } = this.#cast;
     await this.#cast.endParties();
-    const standings = await nodes.settled();
-    const live = await Promise.all(nodes.urls.map((url) => liveTables(this.#cast.watcher([url]))));
-    await nodes.stop();
+    const standings = await readSettledDigests(cluster);
+    const live = await Promise.all(
+      cluster.urls.map((url) => liveTables(this.#cast.watcher([url]))),
+    );
+    await cluster.stop();
     this.screen.say('the nodes are stopped; replaying their directories');
     const replayed: ReplayedTables[] = [];
-    for (const [place, { directory }] of nodes.all.entries())
+    for (const [place, { directory }] of cluster.nodes.entries())
       replayed.push(await replayedTables(directory, standings[place]!.index));
     const claims = claimsOf({
       jobs: JOBS,
@@ -87,14 +93,14 @@ export class Scenario {
   }
 
   async #start(): Promise<void> {
-    const { nodes } = this.#cast;
+    const { cluster } = this.#cast;
     const { gates, datacenters, seed } = this.#options;
     this.screen.say(
       `${JOBS} load tests through ${gates} gates in ${datacenters} datacenters; --seed ${seed} repeats the moments`,
     );
-    await nodes.start();
-    const { id } = await nodes.leader();
-    this.screen.say(`${id} leads the log; watch it in a browser: ${nodes.urls[0]}`);
+    await cluster.startAll();
+    const id = await cluster.leader();
+    this.screen.say(`${id} leads the log; watch it in a browser: ${cluster.urls[0]}`);
     await this.#until('the newest rules are in force', async () => {
       const { rules_version } = await this.#cast.watcher().cluster.upgrade();
       return rules_version === RULES_VERSION;
@@ -105,7 +111,7 @@ export class Scenario {
 
   /** From the first submission to the last callback, with three deaths on the way. */
   async #play(): Promise<readonly Death[]> {
-    const { processes, nodes, receiver, stopping, working } = this.#cast;
+    const { processes, cluster, receiver, stopping, working } = this.#cast;
     stopping.signal.throwIfAborted();
     const inPlace = TEST.workflows * WORKERS;
     const inAll = inPlace * JOBS * this.#options.datacenters;
@@ -117,7 +123,7 @@ export class Scenario {
       parts: { inPlace, inAll },
       quorate: this.#cast.watcher(),
       parties: processes,
-      nodes,
+      cluster,
       screen: this.screen,
       signal: stopping.signal,
     });
