@@ -40,8 +40,8 @@ export interface Side {
   readonly found: Founding;
   readonly program: LoadProgram;
   readonly workload: string;
-  /** Connections to the leader, or to all in turn; null: the load has one for each operation in flight. */
-  readonly connections: number | null;
+  /** Connections to the leader, or to all in turn. */
+  readonly connections: number;
   readonly spread: 'leader' | 'all';
   /** What is read has to be there: how each lock or key is written before. */
   readonly before?: { readonly path: string; readonly body: (number: number) => object };
@@ -111,7 +111,7 @@ async function prepared({ before }: Side, leader: Member): Promise<void> {
 async function ordersFor({ side, pressure, cluster, directory, settings }: Running) {
   const leader = await settled(cluster);
   const urls = side.spread === 'all' ? cluster.members.map(({ url }) => url) : [leader.url];
-  const connections = Math.max(side.connections ?? 1, urls.length);
+  const connections = Math.max(side.connections, urls.length);
   const orders: Orders = {
     urls: Array.from({ length: connections }, (_, at) => urls[at % urls.length]!),
     workload: side.workload,
