@@ -10,7 +10,7 @@ import { planDemoCluster } from './nodes.ts';
 import { Screen } from './screen.ts';
 import { Subscriber } from './subscriber.ts';
 import { Tally } from './tally.ts';
-import { drawTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
+import { generateTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
 import type { NodeProcess } from '../../test/support/processes/node-process.ts';
 import type { ClusterProcesses } from '../../test/support/processes/cluster-processes.ts';
 
@@ -62,7 +62,7 @@ export class Stage {
 
   static async open(size: number): Promise<Stage> {
     const directory = await mkdtemp(join(tmpdir(), 'quorate-demo-'));
-    const tokens = drawTokens();
+    const tokens = generateTokens();
     const tokensFile = join(directory, 'tokens.json');
     writeTokens(tokensFile, tokens);
     return new Stage(directory, await planDemoCluster(directory, size, tokensFile), tokens);

@@ -15,7 +15,7 @@ import { MEMBERSHIP_MODES } from '../../src/config/membership.ts';
 import { planDemoCluster } from '../demo/nodes.ts';
 import { claimLines } from '../demo/summary.ts';
 import { Screen } from '../demo/screen.ts';
-import { drawTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
+import { generateTokens, type Tokens, writeTokens } from '../../test/support/processes/tokens.ts';
 import { fleetClaims } from './claims.ts';
 import { Samples } from './samples.ts';
 import { Workers } from './workers.ts';
@@ -122,7 +122,7 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
 
 program.parse();
 const directory = await mkdtemp(join(tmpdir(), 'quorate-soak-'));
-const held = await run(program.opts<Options>(), directory, drawTokens());
+const held = await run(program.opts<Options>(), directory, generateTokens());
 if (held) await rm(directory, { recursive: true, force: true });
 else console.log(`kept: ${directory}`);
 process.exitCode = held ? 0 : 1;

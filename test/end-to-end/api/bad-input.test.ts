@@ -19,7 +19,7 @@ import {
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { connect as clientOf } from '../../../src/client/client.ts';
-import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { ask, type RawResponse } from '../../support/processes/raw-http.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
 import { within } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
@@ -50,11 +50,11 @@ async function added(url: string, work_id: string): Promise<void> {
   expect(status).toBe(200);
 }
 
-function post(url: string, body: string): Promise<Reply> {
+function post(url: string, body: string): Promise<RawResponse> {
   return ask(`${url}/v1/commands?timeout=60s`, { body });
 }
 
-function problemIn({ headers, text: body }: Reply): { readonly [member: string]: unknown } {
+function problemIn({ headers, text: body }: RawResponse): { readonly [member: string]: unknown } {
   expect(headers['content-type']).toContain(PROBLEM_TYPE);
   return JSON.parse(body) as { readonly [member: string]: unknown };
 }

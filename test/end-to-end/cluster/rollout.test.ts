@@ -4,7 +4,7 @@ import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
 import type { ClusterProcesses } from '../../support/processes/cluster-processes.ts';
 import { planCluster } from '../../support/processes/fixtures.ts';
-import { audited, Ledger, logged, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, readLogEntries, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
 import type { NodeProcess } from '../../support/processes/node-process.ts';
 
@@ -156,7 +156,7 @@ test('the five phases, forwards and back, and the rollback lose nothing, and no 
   await rollout.stopWork();
 
   await cluster.agreed();
-  for (const id of IDS) expect(await audited(cluster.node(id).url, ledger)).toEqual(NO_BREACHES);
+  for (const id of IDS) expect(await auditNode(cluster.node(id).url, ledger)).toEqual(NO_BREACHES);
 
   const led = rollout.lines('raft_became').filter(({ role }) => role === 'leader');
   expect(led.length).toBeGreaterThan(8);
@@ -166,7 +166,7 @@ test('the five phases, forwards and back, and the rollback lose nothing, and no 
   const handOvers = rollout.lines('handing_over_by_preference');
   expect(handOvers.length).toBeGreaterThan(0);
   expect(handOvers.filter(({ id, to }) => to! <= id)).toEqual([]);
-  const entries = [...(await logged(cluster.node(HIGHEST).url, 0)).values()];
+  const entries = [...(await readLogEntries(cluster.node(HIGHEST).url, 0)).values()];
   expect(entries.map(({ data }) => data['reason'])).toContainEqual(
     expect.stringContaining('the mode bully prefers the highest node id'),
   );

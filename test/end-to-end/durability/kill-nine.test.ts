@@ -7,8 +7,8 @@ import { expect, test } from 'vitest';
 import { random } from '../../seed.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import {
-  audited,
-  auditedLog,
+  auditNode,
+  auditLog,
   Ledger,
   NO_BREACHES,
   NO_LOG_BREACHES,
@@ -33,7 +33,7 @@ async function killedAgainAndAgain(nodeId: string): Promise<number> {
   let checked = 0;
   for (let round = 0; round < ROUNDS_EACH; round += 1) {
     const node = await startNode({ directory, nodeId });
-    const breaches = await auditedLog(node.url, ledger, checked);
+    const breaches = await auditLog(node.url, ledger, checked);
     expect(breaches, `${nodeId} after ${round} kills`).toEqual(NO_LOG_BREACHES);
     checked = ledger.head;
     await resolveDoubts(node.url, ledger);
@@ -53,7 +53,7 @@ async function expectWhole(
 ): Promise<void> {
   const node = await startNode({ directory, nodeId });
   await resolveDoubts(node.url, ledger);
-  expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
+  expect(await auditNode(node.url, ledger)).toEqual(NO_BREACHES);
   const live = await digestOf(node.url);
   await node.stop();
   // It may have written on since it was asked: leases end when they end.

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import { lacks } from '../../support/processes/machine-permits.ts';
-import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
 import { random } from '../../seed.ts';
 import { cutPower, startOnDisks } from './node-disks.ts';
@@ -33,7 +33,7 @@ test.skipIf(lacks('loop mounts'))(
       const { url } = cluster.node('a');
       await resolveDoubts(url, ledger);
       await cluster.agreed();
-      expect(await audited(url, ledger), `cut ${cut}`).toEqual(NO_BREACHES);
+      expect(await auditNode(url, ledger), `cut ${cut}`).toEqual(NO_BREACHES);
       for (const { output } of cluster.nodes) expect(output).not.toMatch(/store_damaged/);
     }
     console.log(

@@ -3,7 +3,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { random } from '../../seed.ts';
 import { Ext4Image } from './ext4-image.ts';
-import { audited, type Breaches, Ledger } from '../../support/processes/ledger.ts';
+import { auditNode, type Breaches, Ledger } from '../../support/processes/ledger.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
 import { Load } from '../../support/processes/load.ts';
 import type { NodeOptions, NodeProcess } from '../../support/processes/node-process.ts';
@@ -56,7 +56,7 @@ export class PoweredNode {
     // On a machine whose power failed nobody serves the directory any more; here the original still runs.
     await rm(join(disk.directory, 'data', 'node.json'), { force: true });
     const node = await startNode(onDisk(disk, this.#program));
-    const breaches = await audited(node.url, promised);
+    const breaches = await auditNode(node.url, promised);
     await node.kill();
     await disk.remove();
     return breaches;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { drawTokens, writeTokens } from '../../support/processes/tokens.ts';
+import { generateTokens, writeTokens } from '../../support/processes/tokens.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
 import { NetworkNamespaces } from '../../support/faults/namespaces.ts';
 import { aliveMembers, loggedEvents, startAgent } from './agent-process.ts';
@@ -48,7 +48,7 @@ test.skipIf(lacks('network namespaces'))(
     await closeGossip('told');
     await closeGossip('untold');
 
-    const tokens = drawTokens();
+    const tokens = generateTokens();
     writeTokens(join(folder, 'tokens.json'), tokens);
     const urlOf = (id: string): string => `http://${network.address(id)}:8770`;
     const addressesOf = (id: string): string => `${overlayOf(id)},${network.address(id)}`;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../support/folder.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
-import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { ask, type RawResponse } from '../../support/processes/raw-http.ts';
 
 const PATIENCE_MS = 240_000;
 const HEAP = '--max-old-space-size=256';
@@ -22,10 +22,12 @@ interface Body {
   readonly claimed: readonly { readonly work_id: string; readonly token: number }[];
 }
 
-const bodyOf = ({ text }: Reply): Body => JSON.parse(text) as Body;
+const bodyOf = ({ text }: RawResponse): Body => JSON.parse(text) as Body;
 
 /** Adds work until it is refused. @returns how many items there are, and the refusal */
-async function fill(url: string): Promise<{ readonly added: number; readonly refusal: Reply }> {
+async function fill(
+  url: string,
+): Promise<{ readonly added: number; readonly refusal: RawResponse }> {
   for (let added = 0; ; added += BATCH) {
     const items = Array.from({ length: BATCH }, (_, n) => ({
       work_id: `job-${added + n}`,

@@ -6,7 +6,7 @@ import { isReady } from '../../support/processes/refused.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
 
 /** Generous: on a machine that stands still for a while nobody is cut off who was to be waited for. */
@@ -42,7 +42,7 @@ test('SIGTERM under load, three times: exit 0 within the limit, nothing acknowle
   const { recovery } = await connect(again.url).cluster.status();
   expect(recovery).toMatchObject({ unclean_exit: false, dropped_bytes: 0 });
   await resolveDoubts(again.url, ledger);
-  expect(await audited(again.url, ledger)).toEqual(NO_BREACHES);
+  expect(await auditNode(again.url, ledger)).toEqual(NO_BREACHES);
 });
 
 async function isRefused(url: string): Promise<boolean> {

@@ -9,8 +9,8 @@ import { until } from '../../support/condition.ts';
 import { Ext4Image } from '../durability/ext4-image.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
-import { type Answer, StreamProposer } from '../../support/processes/proposer.ts';
-import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { type ProposalResult, StreamProposer } from '../../support/processes/proposer.ts';
+import { ask, type RawResponse } from '../../support/processes/raw-http.ts';
 
 /** More than the queue holds, over as many sockets as their own limits need. */
 const SOCKETS = 4;
@@ -63,7 +63,7 @@ test.skipIf(lacks('loop mounts'))(
   },
 );
 
-async function flood(url: string, socket: number): Promise<readonly Answer[]> {
+async function flood(url: string, socket: number): Promise<readonly ProposalResult[]> {
   const proposer = await StreamProposer.connect(url);
   const answers = Array.from({ length: PROPOSALS_PER_SOCKET }, (_, item) => {
     const work_id = `flood-${socket}-${item}`;
@@ -72,7 +72,7 @@ async function flood(url: string, socket: number): Promise<readonly Answer[]> {
   return Promise.all(answers).finally(() => proposer.close());
 }
 
-function command(url: string, type: string, data: object): Promise<Reply> {
+function command(url: string, type: string, data: object): Promise<RawResponse> {
   return ask(`${url}/v1/commands?timeout=60`, { body: { type, data } });
 }
 

@@ -5,7 +5,7 @@ import { connect } from '../../../src/client/client.ts';
 import { planCluster, startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load } from '../../support/processes/load.ts';
 import { quorate } from '../../support/processes/quorate-command.ts';
 
@@ -61,7 +61,7 @@ async function entriesAfter(url: string, after: number) {
 /** Everything is there, the other group too, and what came after the backup is refused. */
 async function expectRestored(url: string, { promised, cursor, token }: BackedUp): Promise<void> {
   expect(promised.acknowledged.length).toBeGreaterThanOrEqual(300);
-  expect(await audited(url, promised)).toEqual(NO_BREACHES);
+  expect(await auditNode(url, promised)).toEqual(NO_BREACHES);
   const client = connect(url);
   const { items } = await until('the group is led', () =>
     client.log

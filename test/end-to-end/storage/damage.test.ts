@@ -13,7 +13,7 @@ import { scanRecords } from '../../../src/log/leveldb/records.ts';
 import { connect } from '../../../src/client/client.ts';
 import { random } from '../../seed.ts';
 import { contentOf, copyOf } from './directory-copy.ts';
-import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { launchNode, startNode } from '../../support/processes/fixtures.ts';
 import { recordsIn } from './leveldb-records.ts';
 import { Load } from '../../support/processes/load.ts';
@@ -91,7 +91,7 @@ async function expectNothingSilentlyLess(damage: (log: string) => Promise<void>)
     () => false,
   );
   if (isUp) {
-    expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
+    expect(await auditNode(node.url, ledger)).toEqual(NO_BREACHES);
     return { kind: 'started', isUntouched: false };
   }
   const { code, signal } = await node.ended();
@@ -150,7 +150,7 @@ test('trap 14: a record that a crash cut short is dropped and counted, and every
   await appendFile(file, torn);
 
   const node = await startNode({ directory });
-  expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
+  expect(await auditNode(node.url, ledger)).toEqual(NO_BREACHES);
   const { recovery } = await connect(node.url).cluster.status();
   expect(recovery).toMatchObject({ dropped_bytes: torn.length, unclean_exit: true });
 });

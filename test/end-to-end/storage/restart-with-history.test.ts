@@ -15,13 +15,13 @@ import { until } from '../../support/condition.ts';
 import { digestOf, offlineDigest, type DigestAt } from '../../support/processes/digest.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import {
-  audited,
-  auditedLog,
+  auditNode,
+  auditLog,
   Ledger,
-  logged,
+  readLogEntries,
   NO_BREACHES,
   NO_LOG_BREACHES,
-  unseen,
+  findMissingEffects,
 } from '../../support/processes/ledger.ts';
 import { Load } from '../../support/processes/load.ts';
 
@@ -67,7 +67,7 @@ async function takeSnapshot(url: string): Promise<void> {
 /** Everything is there, and the digest at the old head is what it was. */
 async function expectToStandWhereItStood({ directory, ledger, standing }: Past): Promise<void> {
   const node = await startNode({ directory, settings: SETTINGS });
-  expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
+  expect(await auditNode(node.url, ledger)).toEqual(NO_BREACHES);
   await expectOnlyItsOwnAbove(node.url, standing.index);
   const live = await digestOf(node.url);
   expect((await node.stop()).code).toBe(0);
@@ -77,7 +77,7 @@ async function expectToStandWhereItStood({ directory, ledger, standing }: Past):
 
 /** A start adds the first entry of its term, and nothing else but what a node says of its own snapshots. */
 async function expectOnlyItsOwnAbove(url: string, index: number): Promise<void> {
-  const types = [...(await logged(url, index)).values()].map(({ type }) => type);
+  const types = [...(await readLogEntries(url, index)).values()].map(({ type }) => type);
   expect(types.filter((type) => type !== 'state_root')).toEqual(['no_op']);
 }
 
@@ -119,7 +119,7 @@ test('with a retention of few entries old ones answer compacted, and the node st
   const snapshot = await newestSnapshot(directory);
   expect(oldest).toBeGreaterThan(1);
   expect(snapshot).toBeGreaterThanOrEqual(oldest - 1);
-  expect(await auditedLog(node.url, ledger, oldest - 1)).toEqual(NO_LOG_BREACHES);
+  expect(await auditLog(node.url, ledger, oldest - 1)).toEqual(NO_LOG_BREACHES);
   const standing = await digestOf(node.url);
   await node.kill();
 
@@ -132,7 +132,7 @@ test('with a retention of few entries old ones answer compacted, and the node st
   expect(await trimmedTo(again.url)).toBe(oldest);
   await expectOnlyItsOwnAbove(again.url, standing.index);
   // What the trimmed entries did is still there.
-  expect(await unseen(again.url, ledger)).toEqual([]);
+  expect(await findMissingEffects(again.url, ledger)).toEqual([]);
 });
 
 /** The oldest entry there is, as a reader is told who asks for the first; undefined while that is there. */

@@ -9,7 +9,7 @@ import { unlessRefused } from '../../support/processes/refused.ts';
 import { startCluster } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { flipInSnapshot } from './damaging.ts';
-import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load } from '../../support/processes/load.ts';
 
 /** @returns its index */
@@ -49,7 +49,7 @@ test('I1, I3: a follower and a leader with a rotten newest snapshot begin with a
     await access(path.replace(/snapshot$/, 'damaged'));
     expect(output).not.toContain('store_set_aside');
     expect((await cluster.members(beside)).stores, 'nobody is another store').toEqual(stores);
-    expect(await audited(url, ledger), who).toEqual(NO_BREACHES);
+    expect(await auditNode(url, ledger), who).toEqual(NO_BREACHES);
     expect(await cluster.reads(victim, await cluster.write(victim))).toBe(200);
   }
 });

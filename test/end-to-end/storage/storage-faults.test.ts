@@ -24,7 +24,7 @@ import {
   misfile,
   tearInLog,
 } from './damaging.ts';
-import { audited, auditedLog, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, auditLog, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load } from '../../support/processes/load.ts';
 import { markDamaged } from '../../../src/log/recovery/quarantine.ts';
 import { lastBatchFile } from '../../../src/log/store/last-batch-marker.ts';
@@ -113,7 +113,7 @@ class Stage {
     await cluster.agreed();
     const { stores } = await cluster.members(id);
     expect(stores[id]).not.toBe(store);
-    expect(await audited(cluster.node(id).url, this.ledger), id).toEqual(NO_BREACHES);
+    expect(await auditNode(cluster.node(id).url, this.ledger), id).toEqual(NO_BREACHES);
     expectNoCandidacyBeforeWhole(cluster.node(id).output, { id, store: stores[id]! });
   }
 
@@ -237,7 +237,7 @@ test('I1: a follower whose disk lost the newest of what it had confirmed is sent
   await stage.under(victim, async () => void (await until('it is told', loses, PATIENCE_MS)));
   await cluster.agreed();
   expect((await cluster.members(victim.id)).stores[victim.id]).toBe(victim.store);
-  expect(await audited(cluster.node(victim.id).url, stage.ledger)).toEqual(NO_BREACHES);
+  expect(await auditNode(cluster.node(victim.id).url, stage.ledger)).toEqual(NO_BREACHES);
 });
 
 test('I1: a running node that meets damage says so, begins anew by itself, and puts the store aside', async () => {
@@ -255,7 +255,7 @@ test('I1: a running node that meets damage says so, begins anew by itself, and p
     await cluster.start(victim.id);
     // It runs like any other, until somebody reads what is not there.
     const node = cluster.node(victim.id);
-    const read = (): Promise<unknown> => auditedLog(node.url, stage.ledger, 0);
+    const read = (): Promise<unknown> => auditLog(node.url, stage.ledger, 0);
     const isAnew = async (): Promise<boolean> => {
       await read().catch(() => undefined);
       return /"msg":"store_set_aside"[^]*"msg":"listening"/.test(node.output);

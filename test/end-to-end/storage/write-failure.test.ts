@@ -6,11 +6,11 @@ import { writeFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { ask, type Reply } from '../../support/processes/raw-http.ts';
+import { ask, type RawResponse } from '../../support/processes/raw-http.ts';
 import { startNode } from '../../support/processes/fixtures.ts';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
-import { audited, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
+import { auditNode, Ledger, NO_BREACHES } from '../../support/processes/ledger.ts';
 import { Load, resolveDoubts } from '../../support/processes/load.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
 import type { NodeOptions } from '../../support/processes/node-process.ts';
@@ -96,11 +96,11 @@ test.skipIf(lacks('tmpfs'))(
 async function expectEverything(options: NodeOptions, ledger: Ledger): Promise<void> {
   const node = await startNode(options);
   await resolveDoubts(node.url, ledger);
-  expect(await audited(node.url, ledger)).toEqual(NO_BREACHES);
+  expect(await auditNode(node.url, ledger)).toEqual(NO_BREACHES);
   expect((await node.stop()).code).toBe(0);
 }
 
-function command(url: string, type: string, data: object): Promise<Reply> {
+function command(url: string, type: string, data: object): Promise<RawResponse> {
   return ask(`${url}/v1/commands?timeout=60s`, { body: { type, data } });
 }
 

@@ -99,42 +99,48 @@ export const NO_LOG_BREACHES: LogBreaches = { lost: [], different: [], doubled: 
 export const NO_BREACHES: Breaches = { ...NO_LOG_BREACHES, withoutEffect: [] };
 
 /** Compares the whole log, and what follows from it, with the ledger. */
-export async function audited(url: string, ledger: Ledger): Promise<Breaches> {
-  return { ...(await auditedLog(url, ledger, 0)), withoutEffect: await unseen(url, ledger) };
+export async function auditNode(url: string, ledger: Ledger): Promise<Breaches> {
+  return {
+    ...(await auditLog(url, ledger, 0)),
+    withoutEffect: await findMissingEffects(url, ledger),
+  };
 }
 
 /** What was acknowledged and does not show in the state of the work. */
-export async function unseen(url: string, ledger: Ledger): Promise<readonly string[]> {
-  const items = await workItems(url);
-  return told(ledger.acknowledged.filter((one) => !hasEffect(one, items)));
+export async function findMissingEffects(url: string, ledger: Ledger): Promise<readonly string[]> {
+  const items = await readItems(url);
+  return summarize(ledger.acknowledged.filter((one) => !hasEffect(one, items)));
 }
 
 /** Compares the log above `after` with the ledger. */
-export async function auditedLog(url: string, ledger: Ledger, after: number): Promise<LogBreaches> {
-  const entries = await logged(url, after);
+export async function auditLog(url: string, ledger: Ledger, after: number): Promise<LogBreaches> {
+  const entries = await readLogEntries(url, after);
   const promised = ledger.acknowledged.filter(({ index }) => index > after);
   const isLost = (one: Acknowledged): boolean => !isThere(one, entries.get(one.index));
   const isDifferent = (one: Acknowledged): boolean => !isSame(one, entries.get(one.index));
   return {
-    lost: told(promised.filter(isLost)),
-    different: told(promised.filter((one) => !isLost(one) && isDifferent(one))),
-    doubled: doubledIn([...entries.values()]),
+    lost: summarize(promised.filter(isLost)),
+    different: summarize(promised.filter((one) => !isLost(one) && isDifferent(one))),
+    doubled: findDuplicateKeys([...entries.values()]),
   };
 }
 
-const TOLD_MAX = 5;
+const LINES_MAX = 5;
 
-function told(found: readonly Acknowledged[]): readonly string[] {
-  const lines = found.slice(0, TOLD_MAX).map(({ index, key }) => `${key} at ${index}`);
-  return found.length > TOLD_MAX ? [...lines, `and ${found.length - TOLD_MAX} more`] : lines;
+function summarize(found: readonly Acknowledged[]): readonly string[] {
+  const lines = found.slice(0, LINES_MAX).map(({ index, key }) => `${key} at ${index}`);
+  return found.length > LINES_MAX ? [...lines, `and ${found.length - LINES_MAX} more`] : lines;
 }
 
 /** Every entry above `after`, by index. */
-export async function logged(url: string, after: number): Promise<Map<number, LoggedEntry>> {
+export async function readLogEntries(
+  url: string,
+  after: number,
+): Promise<Map<number, LoggedEntry>> {
   const entries = new Map<number, LoggedEntry>();
   let cursor = after;
   for (;;) {
-    const page = await pageOf(url, cursor);
+    const page = await readPage(url, cursor);
     const items = page.items as readonly LoggedEntry[];
     for (const entry of items) entries.set(entry.index, entry);
     const last = items.at(-1);
@@ -144,12 +150,12 @@ export async function logged(url: string, after: number): Promise<Map<number, Lo
 }
 
 /** A node that was given a snapshot serves before it has fetched the entries below it. */
-function pageOf(url: string, after: number): Promise<LogRange> {
+function readPage(url: string, after: number): Promise<LogRange> {
   const read = () => connect(url).log.read({ after, limit: 1000 }, { retry: false });
   return until(`the log of ${url} after ${after}`, () => unlessRefused(read(), [COMPACTED]));
 }
 
-async function workItems(url: string): Promise<Map<string, WorkItem>> {
+async function readItems(url: string): Promise<Map<string, WorkItem>> {
   const items = new Map<string, WorkItem>();
   for await (const item of connect(url).work.each({}, { limit: 1000, retry: false }))
     items.set(item.work_id, item);
@@ -165,7 +171,7 @@ function isSame(one: Acknowledged, entry: LoggedEntry | undefined): boolean {
 }
 
 /** Keys under which something was applied more than once. */
-export function doubledIn(entries: readonly LoggedEntry[]): readonly string[] {
+export function findDuplicateKeys(entries: readonly LoggedEntry[]): readonly string[] {
   const seen = new Set<string>();
   return entries
     .filter(({ outcome }) => outcome === 'applied')

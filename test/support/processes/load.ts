@@ -9,7 +9,7 @@ import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { until } from '../condition.ts';
 import type { Acknowledged, KeyedCommand, Ledger } from './ledger.ts';
-import { type Answer, HttpProposer, type Proposer, StreamProposer } from './proposer.ts';
+import { type ProposalResult, HttpProposer, type Proposer, StreamProposer } from './proposer.ts';
 
 export interface LoadOptions {
   readonly ledger: Ledger;
@@ -29,7 +29,7 @@ let items = 0;
 export class Load {
   readonly #options: LoadOptions;
   readonly #agent = new Agent({ keepAlive: true });
-  readonly #refusals: Answer[] = [];
+  readonly #refusals: ProposalResult[] = [];
   #proposers: readonly Proposer[] = [];
   #callers: Promise<unknown> = Promise.resolve();
   #stopping = false;
@@ -58,7 +58,7 @@ export class Load {
   }
 
   /** Answers that were no outcome: backpressure, shutting down. */
-  get refusals(): readonly Answer[] {
+  get refusals(): readonly ProposalResult[] {
     return this.#refusals;
   }
 
@@ -85,7 +85,7 @@ export class Load {
   }
 
   /** A caller who is refused comes again, though not at once: that would keep others from answering. */
-  async #refused(answer: Answer | undefined): Promise<boolean> {
+  async #refused(answer: ProposalResult | undefined): Promise<boolean> {
     if (answer !== undefined) await pause(REFUSED_MS);
     return answer !== undefined;
   }
@@ -95,7 +95,7 @@ export class Load {
     items += 1;
     const work_id = `item-${process.pid}-${items}`;
     const config = { payload: 'x'.repeat(this.#options.bytes ?? 64) };
-    const step = (type: string, data: object): Promise<Answer | undefined> =>
+    const step = (type: string, data: object): Promise<ProposalResult | undefined> =>
       this.#ask(proposer, {
         key: `${work_id}-${type}`,
         via: proposer.via,
@@ -110,7 +110,7 @@ export class Load {
     return (await step('complete_work', { token: claimed.token })) !== undefined;
   }
 
-  async #ask(proposer: Proposer, command: KeyedCommand): Promise<Answer | undefined> {
+  async #ask(proposer: Proposer, command: KeyedCommand): Promise<ProposalResult | undefined> {
     try {
       this.#options.ledger.doubt(command);
       const answer = await proposer.propose(command);
@@ -121,14 +121,14 @@ export class Load {
     }
   }
 
-  #note(command: KeyedCommand, answer: Answer): void {
+  #note(command: KeyedCommand, answer: ProposalResult): void {
     this.#acknowledged += 1;
     if (answer.kind === 'refused') this.#refusals.push(answer);
     settle(this.#options.ledger, command, answer);
   }
 }
 
-function settle(ledger: Ledger, command: KeyedCommand, answer: Answer): void {
+function settle(ledger: Ledger, command: KeyedCommand, answer: ProposalResult): void {
   if (answer.kind === 'written') ledger.acknowledge({ ...command, ...placeOf(answer) });
   else if (answer.code !== 'commit-unknown') ledger.withdraw(command);
 }
@@ -137,7 +137,10 @@ function placeOf({
   index,
   outcome,
   facts,
-}: Answer & { readonly kind: 'written' }): Pick<Acknowledged, 'index' | 'outcome' | 'facts'> {
+}: ProposalResult & { readonly kind: 'written' }): Pick<
+  Acknowledged,
+  'index' | 'outcome' | 'facts'
+> {
   return { index, outcome, facts };
 }
 

@@ -5,7 +5,7 @@ import { WebSocket } from 'ws';
 import { ask } from './raw-http.ts';
 import type { KeyedCommand } from './ledger.ts';
 
-export type Answer =
+export type ProposalResult =
   | {
       readonly kind: 'written';
       readonly index: number;
@@ -18,7 +18,7 @@ export type Answer =
 export interface Proposer {
   readonly via: KeyedCommand['via'];
   /** @throws when the connection breaks before the answer: nobody knows then */
-  propose(command: KeyedCommand): Promise<Answer>;
+  propose(command: KeyedCommand): Promise<ProposalResult>;
   close(): void;
 }
 
@@ -33,12 +33,12 @@ export class HttpProposer implements Proposer {
     this.#agent = agent;
   }
 
-  async propose({ key, type, data }: KeyedCommand): Promise<Answer> {
+  async propose({ key, type, data }: KeyedCommand): Promise<ProposalResult> {
     const headers = { 'idempotency-key': key };
     const body = { type, data };
     const { status, text } = await ask(this.#url, { headers, body, agent: this.#agent });
     const members = JSON.parse(text) as object;
-    return { ...members, kind: status === 200 ? 'written' : 'refused' } as Answer;
+    return { ...members, kind: status === 200 ? 'written' : 'refused' } as ProposalResult;
   }
 
   close(): void {
@@ -74,7 +74,7 @@ interface Message {
 }
 
 interface Waiting {
-  readonly resolve: (answer: Answer) => void;
+  readonly resolve: (answer: ProposalResult) => void;
   readonly reject: (broken: Error) => void;
 }
 
@@ -100,7 +100,7 @@ export class StreamProposer implements Proposer {
     return proposer;
   }
 
-  propose({ key, type, data }: KeyedCommand): Promise<Answer> {
+  propose({ key, type, data }: KeyedCommand): Promise<ProposalResult> {
     if (this.#broken) return Promise.reject(new Error('the connection is gone'));
     return new Promise((resolve, reject) => {
       this.#waiting.set(key, { resolve, reject });
@@ -128,8 +128,8 @@ export class StreamProposer implements Proposer {
   #settle({ kind, ref = '', problem, ...rest }: Message): void {
     const waiting = this.#waiting.get(ref);
     this.#waiting.delete(ref);
-    if (kind === 'proposed') waiting?.resolve({ ...rest, kind: 'written' } as Answer);
-    if (kind === 'refused') waiting?.resolve({ ...problem, kind: 'refused' } as Answer);
+    if (kind === 'proposed') waiting?.resolve({ ...rest, kind: 'written' } as ProposalResult);
+    if (kind === 'refused') waiting?.resolve({ ...problem, kind: 'refused' } as ProposalResult);
   }
 
   #break(): void {

@@ -5,7 +5,7 @@
 import { Agent, type OutgoingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 
-export interface Question {
+export interface RawRequest {
   readonly method?: string;
   readonly headers?: OutgoingHttpHeaders;
   /** Sent as it is; an object is sent as JSON. */
@@ -13,14 +13,14 @@ export interface Question {
   readonly agent?: Agent;
 }
 
-export interface Reply {
+export interface RawResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly text: string;
 }
 
 /** @throws when the connection fails before the whole answer is there */
-export async function ask(url: string, question: Question = {}): Promise<Reply> {
+export async function ask(url: string, question: RawRequest = {}): Promise<RawResponse> {
   const { body, agent } = question;
   const sent = typeof body === 'object' ? JSON.stringify(body) : body;
   const method = question.method ?? (sent === undefined ? 'GET' : 'POST');

@@ -14,12 +14,12 @@ export interface Access {
   readonly token: string;
 }
 
-export function drawToken(): string {
+export function generateToken(): string {
   return randomBytes(24).toString('base64url');
 }
 
-export function drawTokens(): Tokens {
-  return { feeder: drawToken(), workers: drawToken(), watcher: drawToken() };
+export function generateTokens(): Tokens {
+  return { feeder: generateToken(), workers: generateToken(), watcher: generateToken() };
 }
 
 export function writeTokens(file: string, tokens: Tokens): void {

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { Door } from '../../../tools/demo/door.ts';
 import { Ledger } from '../../../tools/demo/ledger.ts';
-import { drawTokens } from '../../support/processes/tokens.ts';
+import { generateTokens } from '../../support/processes/tokens.ts';
 
 type Answering = (request: IncomingMessage, response: ServerResponse) => void;
 
@@ -22,7 +22,7 @@ async function served(answering: Answering): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-const TOKENS = drawTokens();
+const TOKENS = generateTokens();
 
 function doorTo(...urls: readonly string[]): { readonly door: Door; readonly ledger: Ledger } {
   const ledger = new Ledger();

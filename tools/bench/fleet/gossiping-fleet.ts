@@ -9,7 +9,7 @@ import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { planDemoCluster } from '../../demo/nodes.ts';
 import { cpuSeconds } from '../../../test/support/processes/process-figures.ts';
 import type { ClusterProcesses } from '../../../test/support/processes/cluster-processes.ts';
-import { drawTokens, writeTokens } from '../../../test/support/processes/tokens.ts';
+import { generateTokens, writeTokens } from '../../../test/support/processes/tokens.ts';
 
 export const VOTERS = 5;
 export const AGENTS = 50;
@@ -35,7 +35,7 @@ export class GossipingFleet {
   #cluster: ClusterProcesses | undefined;
 
   async startQuorate(directory: string, program: string): Promise<void> {
-    const [tokensFile, tokens] = [join(directory, 'tokens.json'), drawTokens()];
+    const [tokensFile, tokens] = [join(directory, 'tokens.json'), generateTokens()];
     writeTokens(tokensFile, tokens);
     const nodeSettings = { MEMBERSHIP_MODE: 'swim', RAFT_SNAPSHOT_INTERVAL: '1m' };
     this.#cluster = await planDemoCluster(directory, VOTERS, tokensFile, nodeSettings);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { seeded } from '../../../test/support/random.ts';
 import { planDemoCluster } from '../nodes.ts';
-import { drawToken, writeAccess } from '../../../test/support/processes/tokens.ts';
+import { generateToken, writeAccess } from '../../../test/support/processes/tokens.ts';
 import type { ClusterProcesses } from '../../../test/support/processes/cluster-processes.ts';
 import { PartyProcess } from './parties.ts';
 import type { Part } from './party-process.ts';
@@ -88,7 +88,7 @@ export class Cast {
   static async open(options: CastOptions): Promise<Cast> {
     const directory = await mkdtemp(join(tmpdir(), 'quorate-demo-'));
     const names = [WATCHER, ...partsOf(options).map(({ name }) => name)];
-    const tokens = new Map(names.map((name) => [name, drawToken()]));
+    const tokens = new Map(names.map((name) => [name, generateToken()]));
     const tokensFile = join(directory, 'tokens.json');
     const roleOf = (actor: string) => (actor === WATCHER ? 'reader' : 'worker');
     writeAccess(
