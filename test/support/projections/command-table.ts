@@ -1,12 +1,8 @@
 /**
- * Commands of every registered type, written by hand: names from small pools, so that commands meet each
- * other's rows, and claims aimed at what is held at the moment they are proposed.
+ * Generators for every command type. Names come from small pools, so that commands touch the same rows. A generated
+ * intent is aimed when it is proposed: its ids and tokens are replaced by those of an existing row.
  *
- * ```
- *  intent (generated) ──── aimed at the machine as it stands ────▶ data (as the API would propose it)
- * ```
- *
- * A test proves the table complete: a new command type needs its line here.
+ * A test fails if a registered command type has no recipe here.
  */
 import * as fc from 'fast-check';
 import { ASSIGNMENTS } from '../../../src/projections/assignments/assignment-table.ts';
@@ -37,16 +33,9 @@ import { LAPSED_CLAIMS } from '../../../src/projections/work-queue/holders/lapse
 import { ON_DEPENDENCY_FAILURE } from '../../../src/projections/work-queue/items/work-item.ts';
 import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
 import { EVENT_RECIPES, EVENT_WEIGHTS } from './event-recipes.ts';
+import { asGenerated, type Data, type Recipe, recipe } from './recipe.ts';
 
-export type Data = Readonly<Record<string, unknown>>;
-
-/** How one type of command is made: what is generated, and what is looked up when it is proposed. */
-export interface Recipe {
-  readonly data: fc.Arbitrary<Data>;
-  readonly aim: (machine: StateMachine, data: Data) => Data;
-}
-
-/** Which of the rows that fit a command is aimed at; 0: none, what was generated stands. */
+/** Selects the existing row that a command targets. 0 keeps the generated values. */
 const which = fc.oneof(
   { weight: 1, arbitrary: fc.constant(0) },
   { weight: 4, arbitrary: fc.integer({ min: 1, max: 1_000 }) },
@@ -63,7 +52,7 @@ const lock = fc.constantFrom('door', 'gate', 'well', 'z');
 const queue = fc.constantFrom('default', 'slow', 'q.3');
 const job = fc.constantFrom('j1', 'j2', 'j3', 'j4', 'j5');
 const datacenter = fc.constantFrom('east', 'west');
-/** A job inside a datacenter. One that is over stays for a day, so there are always names that are free. */
+/** The key of a datacenter job. Ended jobs keep their ids for a day, so the pool is large. */
 const dcJob = {
   job_id: fc.integer({ min: 1, max: 500 }).map((number) => `d${number}`),
   dc_id: datacenter,
@@ -75,7 +64,7 @@ const workId = fc.integer({ min: 1, max: 14 }).map((number) => `w${number}`);
 const session = fc.integer({ min: 1, max: 40 });
 const leaseSeconds = fc.constantFrom(1, 20, 60, 600);
 
-/** JSON as callers send it: deep, odd keys, fractions, half a surrogate pair. */
+/** Awkward JSON payloads: nesting, unusual keys, fractions and lone surrogates. */
 const json: fc.Arbitrary<Data> = fc.oneof(
   { weight: 4, arbitrary: fc.constant({}) },
   {
@@ -113,7 +102,7 @@ const item = fc.record(
     max_attempts: fc.integer({ min: 1, max: 3 }),
     timeout_seconds: fc.constantFrom(30, 3600),
     on_dependency_failure: fc.constantFrom(...ON_DEPENDENCY_FAILURE),
-    /** How long from now; made a time when it is proposed. */
+    /** A delay, which `fromNow` converts into a timestamp. */
     not_before: fc.constantFrom(null, null, null, 1, 5_000, 60_000),
     depends_on: fc.oneof(
       { weight: 4, arbitrary: fc.constant([]) },
@@ -146,7 +135,7 @@ const filter = fc.record(
 
 const HASH = fc.constantFrom('a'.repeat(64), '0'.repeat(64), '12'.repeat(32));
 
-/** Most of them never registered: of those that did, few are alive for long here. */
+/** A placement candidate. Most are unregistered, because registered nodes rarely stay alive in these histories. */
 const candidate = fc.record({
   node_id: fc.constantFrom('n1', 'm2', 'm3'),
   gpu_model: fc.constantFrom(null, 'A100', 'T4'),
@@ -164,21 +153,10 @@ const placed = {
   config: json,
 };
 
-function asGenerated(_machine: StateMachine, data: Data): Data {
-  return data;
-}
-
-function recipe(
-  data: Readonly<Record<string, fc.Arbitrary<unknown>>>,
-  aim: Recipe['aim'] = asGenerated,
-): Recipe {
-  return { data: fc.record(data), aim };
-}
-
-/** Finds what is to be aimed at: rows of a table that are in a state to be spoken of. */
+/** The existing rows that a command can target. */
 interface Target {
   readonly rows: (machine: StateMachine) => readonly Data[];
-  /** The columns that a command takes over from the row. */
+  /** The columns that are copied from the row into the command. */
   readonly columns: readonly string[];
 }
 
@@ -222,7 +200,7 @@ const LIVE_GROUPS: Target = {
       .map(asData),
 };
 
-/** What is claimed of jobs, of one kind. */
+/** Targets the job claims of one kind. */
 function claimsOf(kind: ClaimKind, columns: readonly string[]): Target {
   return {
     columns,
@@ -239,7 +217,7 @@ const CHANGED_JOBS: Target = {
     })),
 };
 
-/** Sent by the gate that leads a job, with its token where the rules take one. */
+/** Aims at a job that a gate leads. Includes the gate's token from rules version 3 on. */
 function byLeader(machine: StateMachine, data: Data): Data {
   const columns = rulesInForce(machine.tables) < 3 ? ['job_id'] : ['job_id', 'token'];
   return at(claimsOf('gate_leader', columns))(machine, data);
@@ -270,7 +248,7 @@ const LIVE_PARTS: Target = {
   rows: ({ tables }) => [...tables.of(SUB_WORKFLOWS).select('by_job', [])].map(asData),
 };
 
-/** A takeover of what it aims at: it has seen the token. */
+/** Aims a takeover at a claim, with the claim's current token as `seen_token`. */
 function seeing({ rows, columns }: Target): Recipe['aim'] {
   const seen = (machine: StateMachine): readonly Data[] =>
     rows(machine).map((row) => ({ ...row, seen_token: row['token'] }));
@@ -286,7 +264,7 @@ function asData(row: object): Data {
   return row as Data;
 }
 
-/** The command speaks of a row that is there, unless it was generated to miss. */
+/** Copies the columns of the row that `which` selects into the command, if there is such a row. */
 function at({ rows, columns }: Target): Recipe['aim'] {
   return (machine, { which, ...data }) => {
     const candidates = which === 0 ? [] : rows(machine);
@@ -296,7 +274,7 @@ function at({ rows, columns }: Target): Recipe['aim'] {
   };
 }
 
-/** A delay becomes a time. What came with rules version 2 is left out before. */
+/** Converts `not_before` into a timestamp, and omits `on_dependency_failure` before rules version 2. */
 function fromNow(
   { position, tables }: StateMachine,
   { on_dependency_failure, ...data }: Data,
@@ -314,7 +292,7 @@ function withoutEarly(field: string, aim: Recipe['aim']): Recipe['aim'] {
   };
 }
 
-/** The same for every member of a list. */
+/** Applies `aim` to each element of the field `list`. */
 function each(list: string, aim: Recipe['aim']): Recipe['aim'] {
   return (machine, data) => ({
     ...data,
@@ -325,12 +303,12 @@ function each(list: string, aim: Recipe['aim']): Recipe['aim'] {
 const several = <Member>(member: fc.Arbitrary<Member>): fc.Arbitrary<Member[]> =>
   fc.array(member, { minLength: 1, maxLength: 4 });
 
-/** The names of sessions, without what they were aimed by. */
+/** Unwraps a list of `{ session }` objects into session ids. */
 function named({ sessions }: Data): readonly unknown[] {
   return (sessions as readonly Data[]).map(({ session: name }) => name);
 }
 
-/** A group that lives, as engines name it. */
+/** Aims at a live group, whose id goes into the field `group`. */
 function ofGroup(machine: StateMachine, data: Data): Data {
   const { id, ...rest } = at(LIVE_GROUPS)(machine, { id: data['group'], ...data });
   return { ...rest, group: id };
@@ -722,7 +700,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   ...EVENT_RECIPES,
 };
 
-/** How often each type is drawn; what is not named here, once. */
+/** The relative frequency of each command type. Default: 1. */
 const WEIGHTS: Readonly<Record<string, number>> = {
   add_work: 6,
   add_work_batch: 4,
@@ -752,7 +730,7 @@ const WEIGHTS: Readonly<Record<string, number>> = {
   release_gate_leadership: 2,
   start_work: 2,
   register_node: 2,
-  // Half of the commands came with the next version.
+  // Many commands need a later rules version.
   raise_rules_version: 5,
   ...EVENT_WEIGHTS,
 };
@@ -769,7 +747,7 @@ export const anyIntent: fc.Arbitrary<Intent> = fc.oneof(
   })),
 );
 
-/** The command an intent becomes at this machine: aimed, then parsed as the API parses it. */
+/** Returns the command data for an intent: aimed at the current state, and parsed by the command's schema. */
 export function proposed(machine: StateMachine, { type, data }: Intent): Data {
   const recipeOfType = RECIPES[type];
   const rule = machine.command(type);

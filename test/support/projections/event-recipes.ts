@@ -1,17 +1,10 @@
 /** The recipes of `command-table.ts` for training and webhooks. */
 import * as fc from 'fast-check';
 import { WEBHOOKS } from '../../../src/projections/webhooks/outbox.ts';
-import type { Recipe } from './command-table.ts';
+import { type Recipe, recipe } from './recipe.ts';
 
 const id = fc.constantFrom('h1', 'h2');
 const config = fc.constantFrom('hex', 'square');
-
-function recipe(
-  data: Record<string, fc.Arbitrary<unknown>>,
-  aim: Recipe['aim'] = (_machine, generated) => generated,
-): Recipe {
-  return { data: fc.record(data), aim };
-}
 
 export const EVENT_RECIPES: Readonly<Record<string, Recipe>> = {
   report_training: recipe({

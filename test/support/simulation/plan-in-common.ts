@@ -1,4 +1,4 @@
-/** What plans of cores and of whole nodes have in common: things that happen at a moment, to somebody, for a while. */
+/** The parts of a plan that the core simulator and the whole-node simulator share. */
 import { CONSENSUS_MODES, type ConsensusMode } from '../../../src/config/consensus.ts';
 import { Chance } from './raft-core/chance.ts';
 import type { Noise } from './raft-core/network.ts';
@@ -10,17 +10,17 @@ export type ConsensusChoice = (typeof CONSENSUS_CHOICES)[number];
 export interface Happening<Fault extends string = string> {
   readonly at: number;
   readonly fault: Fault;
-  /** Whoever leads at that moment, or a node by its number. */
+  /** The leader at the time of the fault, or the index of a node. */
   readonly target: 'leader' | number;
   readonly lasts: number;
-  /** Seed of every further choice: sides of a partition, who is suspected, who shall vote. */
+  /** Seeds the fault's own random choices, such as the sides of a partition. */
   readonly draw: number;
 }
 
 export interface PlanInCommon<Fault extends string = string> {
   readonly seed: number;
   readonly voters: number;
-  /** Nodes that begin outside of the group. */
+  /** The number of nodes that start outside the group. */
   readonly spares: number;
   /** Length of the safety phase. */
   readonly milliseconds: number;
@@ -31,23 +31,23 @@ export interface PlanInCommon<Fault extends string = string> {
   readonly happenings: readonly Happening<Fault>[];
 }
 
-/** What is said beforehand; all else is drawn. */
+/** Fixes parts of a plan. The seed decides the rest. */
 export interface Wanted<Fault extends string = string> {
-  /** All nodes, those that begin outside of the group among them. */
+  /** The number of nodes, including spares. */
   readonly nodes?: number | undefined;
   readonly voters?: number | undefined;
   readonly milliseconds?: number | undefined;
   readonly consensus?: ConsensusChoice | undefined;
-  /** These take part, and no others; undefined: those that are drawn. */
+  /** The fault kinds to enable. Default: a random subset. */
   readonly faults?: readonly Fault[] | undefined;
 }
 
 type Size = Pick<PlanInCommon, 'voters' | 'spares'>;
 
-/** A group that begins with fewer voters is not made smaller for the sake of others that join. */
+/** With a fixed number of nodes, spares never reduce the voters below this count. */
 const VOTERS_RATHER = 3;
 
-/** Which kinds take part in a run: each draws from a stream of its own. */
+/** Returns the enabled fault kinds. Each kind is chosen with its own random stream. */
 export function faultsOf<Fault extends string>(
   wanted: readonly Fault[] | undefined,
   drawn: { readonly all: readonly Fault[]; readonly share: number; readonly chance: Chance },
@@ -58,7 +58,7 @@ export function faultsOf<Fault extends string>(
   );
 }
 
-/** How many nodes take part, and as what. */
+/** Splits the nodes into voters and spares. */
 export function sizeOf({ nodes, voters }: Wanted, drawn: Size): Size {
   if (nodes === undefined) return { voters: voters ?? drawn.voters, spares: drawn.spares };
   const spares = Math.min(drawn.spares, Math.max(0, nodes - (voters ?? VOTERS_RATHER)));

@@ -1,7 +1,6 @@
 /**
- * Makes a failing plan small: fewer things that go wrong, quieter links, fewer nodes, a shorter run, as
- * long as the same law stays broken. Every kind of chance has its own stream, so what is left of a run is
- * mostly what it was before.
+ * Shrinks a failing plan to fewer faults, better links, fewer nodes and a shorter run, as long as it breaks the same
+ * law. Random streams are independent, so the rest of the run stays mostly the same.
  */
 import type { Happening, PlanInCommon } from './plan-in-common.ts';
 import { QUIET } from './raft-core/network.ts';
@@ -14,9 +13,9 @@ interface Violated {
 
 export interface Shrinking<Plan, Outcome> {
   readonly run: (plan: Plan, isRecorded: boolean) => Outcome | Promise<Outcome>;
-  /** Plans a little smaller than this one, the greatest steps first. */
+  /** Yields smaller variants of a plan, the largest reductions first. */
   readonly candidates: (plan: Plan) => Iterable<Plan>;
-  /** Runs it may take. */
+  /** The maximum number of runs. */
   readonly most: number;
 }
 
@@ -47,7 +46,7 @@ export async function shrinkPlan<Plan, Outcome extends Violated>(
   return { plan, outcome: await run(plan, true), runs };
 }
 
-/** @param shortest milliseconds below which a run is not made shorter */
+/** Yields the reductions that both simulators share. A run of at most `shortest` ms is not shortened. */
 export function* smallerInCommon<Plan extends PlanInCommon>(
   plan: Plan,
   shortest: number,
@@ -80,7 +79,7 @@ function* fewerHappenings<Plan extends PlanInCommon>(plan: Plan): Generator<Plan
       yield { ...plan, happenings: without(from, size) };
 }
 
-/** What a person needs to understand a failure: the plan, what broke, and how it came to it. */
+/** Formats a failure: the plan, the last `lines` events and the violations. */
 export function toldStory<Plan, Outcome extends Violated>(
   { plan, outcome, runs }: Shrunk<Plan, Outcome>,
   told: (plan: Plan) => string,

@@ -1,7 +1,4 @@
-/**
- * What happened in a run: a fingerprint always (same seed, same fingerprint), lines for people when it is
- * recorded, and counts by which a test sees that the run was not idle.
- */
+/** The trace of a run: a fingerprint, optional log lines, and counters with which tests check that the run was not idle. */
 
 export class Figures {
   readonly #counts = new Map<string, number>();
@@ -19,7 +16,7 @@ export class Figures {
   }
 }
 
-/** A story longer than this keeps its end. */
+/** At this length, the older half of the lines is dropped. */
 const LINES_MOST = 200_000;
 
 export class Story {
@@ -32,12 +29,12 @@ export class Story {
     this.#isRecorded = isRecorded;
   }
 
-  /** Equal for equal runs. */
+  /** A hash of the run's events. The same plan always gives the same hash. */
   get fingerprint(): number {
     return this.#fingerprint >>> 0;
   }
 
-  /** Something that belongs to the run: when, who, what was sent, applied, answered. */
+  /** Hashes a value into the fingerprint. */
   mix(value: number): void {
     this.#fingerprint = Math.imul(this.#fingerprint ^ value, 0x01000193) + 1;
   }

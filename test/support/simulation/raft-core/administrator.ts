@@ -1,6 +1,6 @@
 /**
- * Somebody who wants certain nodes to vote and brings the group there by changes, one at a time: an empty
- * store is taken in as a learner first and votes once it has caught up; a store that is gone is let go.
+ * Moves the group towards a target membership, one change at a time. An empty store joins as a learner and votes once
+ * it has caught up. A lost store is removed.
  */
 import {
   type Configuration,
@@ -11,29 +11,29 @@ import type { RequestResult, WantedMembers } from '../../../../src/protocols/raf
 import type { Asked } from './asked.ts';
 import { Chance } from './chance.ts';
 import type { Host } from './host.ts';
-import type { World } from './world.ts';
+import type { Cluster } from './cluster.ts';
 
 const LOOKS_EVERY_MS = 60;
 const PATIENCE_MS = 1_500;
 const VOTERS_MOST = 5;
 
 export class Administrator {
-  readonly #world: World;
+  readonly #cluster: Cluster;
   #voters: ReadonlySet<string>;
   #learners: ReadonlySet<string> = new Set();
   #pending: Asked | undefined;
 
-  constructor(world: World) {
-    this.#world = world;
-    const { hosts, plan } = world;
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    const { hosts, plan } = cluster;
     this.#voters = new Set(hosts.slice(0, plan.voters).map(({ id }) => id));
     this.#look();
   }
 
-  /** Wants other members from now on. */
+  /** Picks a new random target membership. */
   wish(draw: number): void {
     const chance = new Chance(draw);
-    const ids = this.#world.hosts.map(({ id }) => id);
+    const ids = this.#cluster.hosts.map(({ id }) => id);
     const shuffled = ids
       .map((id) => ({ id, place: chance.unit() }))
       .sort((one, other) => one.place - other.place)
@@ -42,12 +42,12 @@ export class Administrator {
     const learners = chance.below(3);
     this.#voters = new Set(shuffled.slice(0, voters));
     this.#learners = new Set(shuffled.slice(voters, voters + learners));
-    this.#world.note(
+    this.#cluster.note(
       () => `wanted: ${[...this.#voters].join(' ')}, learning ${[...this.#learners].join(' ')}`,
     );
   }
 
-  /** Whether the members are those wanted, with the stores they have now. */
+  /** Reports whether the configuration has exactly the target nodes, with their current stores. */
   content(configuration: Configuration): boolean {
     const wanted = this.#wanted(configuration);
     return (
@@ -58,7 +58,7 @@ export class Administrator {
     );
   }
 
-  /** Whether a change was asked for and may still come. */
+  /** Whether a membership change is pending. */
   get waiting(): boolean {
     return this.#pending !== undefined;
   }
@@ -66,12 +66,12 @@ export class Administrator {
   settled(asked: Asked, settled: RequestResult): void {
     if (asked !== this.#pending) return;
     this.#pending = undefined;
-    this.#world.note(() => `change ${asked.id}: ${JSON.stringify(settled)}`);
+    this.#cluster.note(() => `change ${asked.id}: ${JSON.stringify(settled)}`);
   }
 
   #look(): void {
-    this.#world.scheduler.after(LOOKS_EVERY_MS, () => this.#look());
-    const { leader, scheduler } = this.#world;
+    this.#cluster.scheduler.after(LOOKS_EVERY_MS, () => this.#look());
+    const { leader, scheduler } = this.#cluster;
     const pending = this.#pending;
     if (pending !== undefined && scheduler.now - pending.at > PATIENCE_MS)
       this.#pending = undefined;
@@ -84,11 +84,11 @@ export class Administrator {
     if (configuration.outgoing.length > 0 || this.content(configuration)) return;
     const wanted = this.#wanted(configuration);
     if (wanted.voters.length === 0) return;
-    this.#pending = this.#world.ask(leader, 'change', 0);
+    this.#pending = this.#cluster.ask(leader, 'change', 0);
     leader.tell({ kind: 'change', id: this.#pending.id, wanted });
   }
 
-  /** The next step: while somebody wanted is not yet a member, who votes goes on voting beside. */
+  /** Returns the next configuration. The current voters stay until every target voter is a member. */
   #wanted({ voters, learners }: Configuration): WantedMembers {
     const alive = (members: readonly Member[]): readonly string[] =>
       members.filter((member) => this.#lives(member)).map(({ id }) => id);
@@ -102,13 +102,13 @@ export class Administrator {
   }
 
   #members(ids: readonly string[]): readonly Member[] {
-    return this.#world.hosts
+    return this.#cluster.hosts
       .filter(({ id }) => ids.includes(id))
       .map(({ id, store }) => ({ id, store, addresses: [] }));
   }
 
   #lives({ id, store }: Member): boolean {
-    return this.#world.hosts.some((host) => host.id === id && host.store === store);
+    return this.#cluster.hosts.some((host) => host.id === id && host.store === store);
   }
 }
 

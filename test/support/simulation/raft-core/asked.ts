@@ -1,17 +1,17 @@
-/** What was asked of a core under an id, and what became of it. Each id is settled once, or dies with its process. */
-import type { Host } from './host.ts';
+/** A request to a core. Each request is settled once, or is lost when its process dies. */
+import type { HostState } from './host-state.ts';
 
 export type AskedKind = 'write' | 'read' | 'change' | 'transfer';
 
 export interface Asked {
   readonly id: number;
   readonly kind: AskedKind;
-  readonly host: Host;
-  /** Which life of the host was asked. */
+  readonly host: HostState;
+  /** The value of `host.life` when the request was made. */
   readonly life: number;
   readonly at: number;
   /** The number in the frame of a write. */
   readonly number: number;
-  /** What came of it: how it was settled, or that its process died first. */
+  /** The kind of the result, `lost` if the process died first, or undefined while pending. */
   outcome: string | undefined;
 }

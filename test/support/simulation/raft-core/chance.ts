@@ -1,7 +1,6 @@
 /**
- * The only source of chance in a simulated world. One seed, and from it streams by name: what the network
- * draws does not depend on how often the disks draw, so that a fault taken out of a run leaves the rest of
- * the run as it was. Otherwise a failing seed could not be shrunk.
+ * The only source of randomness in a simulation. One seed yields independent named streams, so removing a fault does
+ * not change the numbers that other components get. Shrinking depends on this.
  *
  * The generator is mulberry32 (Tommy Ettinger, public domain).
  */
@@ -14,7 +13,7 @@ export class Chance {
     this.#state = this.#seed;
   }
 
-  /** In [0, 1). */
+  /** Returns a number in [0, 1). */
   readonly unit = (): number => {
     this.#state = (this.#state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
@@ -22,17 +21,17 @@ export class Chance {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   };
 
-  /** A whole number in [0, limit). */
+  /** Returns an integer in [0, limit). */
   below(limit: number): number {
     return Math.floor(this.unit() * limit);
   }
 
-  /** A whole number, both ends included. */
+  /** Returns an integer in [least, most]. */
   whole(least: number, most: number): number {
     return least + this.below(most - least + 1);
   }
 
-  /** A real number in [least, most). */
+  /** Returns a number in [least, most). */
   between(least: number, most: number): number {
     return least + this.unit() * (most - least);
   }
@@ -45,7 +44,7 @@ export class Chance {
     return items[this.below(items.length)]!;
   }
 
-  /** Another stream of the same seed; equal names give equal streams. */
+  /** Derives an independent stream. The same seed and name always give the same stream. */
   named(name: string): Chance {
     let hash = this.#seed ^ 0x811c9dc5;
     for (let at = 0; at < name.length; at += 1)

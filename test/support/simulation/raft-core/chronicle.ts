@@ -1,14 +1,11 @@
-/**
- * What is committed, as seen from outside: the first host that was told an index is committed decides
- * what everybody else must find there. No node of the world ever reads it.
- */
+/** The reference log that laws compare hosts with. The first host to commit an index defines its entry. */
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import { numberOf } from './frames.ts';
-import type { Host } from './host.ts';
+import type { HostState } from './host-state.ts';
 
 export interface Committed {
   readonly entry: Entry;
-  /** The term of the node that said so first. */
+  /** The term of the host that first committed the entry. */
   readonly by: number;
   /** Digest of the machine after this entry. */
   readonly digest: number;
@@ -33,8 +30,8 @@ export class Chronicle {
     return index === 0 ? 0 : this.at(index)?.digest;
   }
 
-  /** Takes over what this host knows to be committed and nobody knew before. */
-  extend(host: Host, to: number): void {
+  /** Appends the host's committed entries up to `to` that are not recorded yet. */
+  extend(host: HostState, to: number): void {
     for (let index = this.last + 1; index <= to; index += 1) {
       const entry = host.disk.issued.entry(index);
       if (entry === undefined) return;
@@ -43,7 +40,7 @@ export class Chronicle {
     }
   }
 
-  /** The newest index that somebody below this term knew to be committed. */
+  /** Returns the highest index that was committed in a term before `term`. */
   lastBefore(term: number): number {
     let index = this.last;
     while (index > 0 && this.#committed[index - 1]!.by >= term) index -= 1;

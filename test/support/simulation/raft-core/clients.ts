@@ -1,47 +1,47 @@
 /**
- * Clients that write and read in a closed loop, each mostly at the node it asked before: that may have led
- * then, and not know yet that it does not lead any more. One that hears nothing for a while gives up
- * waiting and asks elsewhere; what it asked may still be settled later.
+ * Clients that read and write in a closed loop. A client usually stays with one node, so deposed leaders get requests
+ * too. After a timeout it picks a node again; the abandoned request may still be settled later.
  */
 import type { RequestResult } from '../../../../src/protocols/raft/core/input.ts';
 import type { Asked } from './asked.ts';
 import type { Chance } from './chance.ts';
 import type { Host } from './host.ts';
-import type { World } from './world.ts';
+import type { HostState } from './host-state.ts';
+import type { Cluster } from './cluster.ts';
 
 const PATIENCE_MS = 700;
 const THINKING_MS = 25;
-/** So often a client stays with the node that answered it. */
+/** The probability that a client stays with the node that responded. */
 const FAITHFUL = 0.9;
 const WRITES_MOST = 4;
 const PADDING_MOST = 60;
-/** Now and then one large frame. */
+/** The padding of an occasional large frame. */
 const LARGE_BYTES = 600;
 
 export class Clients {
-  readonly #world: World;
+  readonly #cluster: Cluster;
   readonly #chance: Chance;
-  /** Whom an answer sets free, by the id it waits for. */
+  /** The callbacks of waiting clients, by request id. */
   readonly #waiting = new Map<number, (served: boolean) => void>();
-  /** Reads that may be served once their machine has applied far enough. */
+  /** Reads that wait for their host to apply `index`. */
   readonly #reading: { readonly asked: Asked; readonly index: number }[] = [];
   #stopped = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#chance = world.chance.named('clients');
-    for (let client = 0; client < world.plan.clients; client += 1)
-      world.scheduler.after(this.#chance.between(0, 200), () => this.#act(this.#somebody()));
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#chance = cluster.chance.named('clients');
+    for (let client = 0; client < cluster.plan.clients; client += 1)
+      cluster.scheduler.after(this.#chance.between(0, 200), () => this.#act(this.#somebody()));
   }
 
-  /** Nobody asks anything from here on. */
+  /** Stops new requests. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** Reads on a host; `answered` is told whether it was served or refused. */
+  /** Starts a read. `answered` receives true if the read was served, and false if it was refused. */
   read(host: Host, answered: (served: boolean) => void): Asked {
-    const asked = this.#world.ask(host, 'read', 0);
+    const asked = this.#cluster.ask(host, 'read', 0);
     this.#waiting.set(asked.id, answered);
     host.tell({ kind: 'read', id: asked.id });
     return asked;
@@ -56,14 +56,14 @@ export class Clients {
     this.applied(asked.host);
   }
 
-  /** The machine of a host has moved on: reads that waited for it are served. */
-  applied(host: Host): void {
+  /** Serves the waiting reads whose index the host has now applied. */
+  applied(host: HostState): void {
     for (let at = this.#reading.length - 1; at >= 0; at -= 1) {
       const { asked, index } = this.#reading[at]!;
       if (asked.host !== host || host.applied < index) continue;
       this.#reading.splice(at, 1);
-      this.#world.story.figures.count('read served');
-      this.#world.laws.served(asked, host.applied);
+      this.#cluster.story.figures.count('read served');
+      this.#cluster.laws.served(asked, host.applied);
       this.#free(asked, true);
     }
   }
@@ -86,9 +86,9 @@ export class Clients {
       if (!free) return;
       free = false;
       const then = served && this.#chance.happens(FAITHFUL) ? host : this.#somebody();
-      this.#world.scheduler.after(this.#chance.between(0, THINKING_MS), () => this.#act(then));
+      this.#cluster.scheduler.after(this.#chance.between(0, THINKING_MS), () => this.#act(then));
     };
-    this.#world.scheduler.after(PATIENCE_MS, () => next(false));
+    this.#cluster.scheduler.after(PATIENCE_MS, () => next(false));
     if (!host.up) return;
     if (this.#chance.happens(0.3)) this.read(host, next);
     else this.#write(host, next);
@@ -97,15 +97,15 @@ export class Clients {
   #write(host: Host, next: (served?: boolean) => void): void {
     const count = this.#chance.happens(0.3) ? this.#chance.whole(2, WRITES_MOST) : 1;
     const padding = this.#chance.happens(0.05) ? LARGE_BYTES : this.#chance.below(PADDING_MOST);
-    // A batch is answered at once where it is refused, so its last one is waited for before it is sent.
-    const asked = this.#world.write(host, count, padding);
+    // A refused batch is settled synchronously, so check the outcome before waiting.
+    const asked = this.#cluster.write(host, count, padding);
     const last = asked.at(-1)!;
     if (last.outcome === undefined) this.#waiting.set(last.id, () => next());
     else next(last.outcome === 'committed');
   }
 
   #somebody(): Host {
-    const { leader, hosts } = this.#world;
+    const { leader, hosts } = this.#cluster;
     return leader !== undefined && this.#chance.happens(0.8) ? leader : this.#chance.pick(hosts);
   }
 }

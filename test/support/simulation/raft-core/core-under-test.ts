@@ -1,4 +1,4 @@
-/** The core as a host sees it. Whatever looks like this can be put into the simulated world: the core, or a broken copy. */
+/** The interface through which a host drives a core. Tests pass the real core or a copy with a planted bug. */
 import type { CoreStatus } from '../../../../src/protocols/raft/core/status.ts';
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import type { CoreOptions, Effects, Input } from '../../../../src/protocols/raft/core/input.ts';

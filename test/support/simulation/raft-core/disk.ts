@@ -1,10 +1,10 @@
 /**
- * A disk that tells when a write is safe, late, and loses what it had not promised.
+ * A disk that confirms writes asynchronously, and may lose unconfirmed writes in a power cut.
  *
  * ```
  *  write 7 8 9 ─▶ [ under way ] ──sync covers 7 8──▶ durable      persisted(8)
  *                       │
- *                   power cut: of what is under way a prefix is there; the next write may be torn:
+ *                   power cut: a prefix of the pending writes survives; the next write may be torn:
  *                              hard state only, or cut off before some of its entries
  * ```
  */
@@ -13,7 +13,7 @@ import type { Chance } from './chance.ts';
 import { LogImage, type Snapshot } from './log-image.ts';
 import type { Scheduler } from './scheduler.ts';
 
-/** Milliseconds a sync takes, drawn from [least, most). */
+/** The duration of a sync in milliseconds, uniform in [least, most). */
 export interface Latency {
   readonly least: number;
   readonly most: number;
@@ -21,9 +21,9 @@ export interface Latency {
 
 export type DiskState =
   | { readonly kind: 'sound'; readonly latency: Latency }
-  /** Syncs begin, and none of them ends. */
+  /** No new sync completes. */
   | { readonly kind: 'hung' }
-  /** The next sync is answered with an error. */
+  /** The next sync fails. */
   | { readonly kind: 'failing' };
 
 interface UnderWay {
@@ -38,7 +38,7 @@ export interface DiskAnswers {
 
 export class SimulatedDisk {
   readonly durable: LogImage;
-  /** What was asked to be written, whether it is safe or not. */
+  /** The log with all issued writes, including those that are not durable yet. */
   readonly issued: LogImage;
   #state: DiskState;
   #underWay: UnderWay[] = [];
@@ -64,7 +64,7 @@ export class SimulatedDisk {
     this.#answers = parts.answers;
   }
 
-  /** It failed, or is about to. */
+  /** Whether a sync has failed, or the next sync will. */
   get failing(): boolean {
     return this.#doomed || this.#state.kind === 'failing';
   }
@@ -80,7 +80,7 @@ export class SimulatedDisk {
     if (!this.#syncing) this.#begin();
   }
 
-  /** The disk no longer has entries up to here; what is under way lies above. */
+  /** Drops the entries up to `floor`. Pending writes must be above the floor. */
   compact(floor: { readonly term: number; readonly index: number }): void {
     this.durable.compact(floor);
     this.issued.compact(floor);
@@ -91,7 +91,7 @@ export class SimulatedDisk {
     this.issued.snapshot = snapshot;
   }
 
-  /** @returns what the next start finds */
+  /** Keeps a random prefix of the pending writes, and returns the log that survives. */
   cutPower(): LogImage {
     this.#powered = false;
     const there = this.#chance.below(this.#underWay.length + 1);
@@ -102,7 +102,7 @@ export class SimulatedDisk {
     return this.durable;
   }
 
-  /** In the order of the disk: hard state, what is taken back, then entries one by one. */
+  /** Applies a random prefix of one write, in the order hard state, truncation, entries. */
   #tear(write: Write): void {
     const parts = this.#chance.below(3 + write.entries.length);
     const torn = {
@@ -123,7 +123,7 @@ export class SimulatedDisk {
       return;
     }
     const { least, most } = this.#state.latency;
-    // Mostly a sync covers everything that waits; now and then each write gets its own.
+    // A sync usually covers all pending writes, and sometimes only a prefix.
     const covered = this.#chance.happens(0.8)
       ? this.#underWay.length
       : this.#chance.whole(1, this.#underWay.length);
@@ -139,7 +139,7 @@ export class SimulatedDisk {
     this.#answers.persisted(safe.map(({ write }) => write));
   }
 
-  /** From here on nothing reaches the disk any more: `#syncing` stays set. */
+  /** Reports the failure. `#syncing` stays set, so no further sync starts. */
   #fail(): void {
     if (this.#powered) this.#answers.failed();
   }

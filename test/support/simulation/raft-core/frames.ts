@@ -1,5 +1,5 @@
 /**
- * What simulated clients write, small enough to be read back by every law.
+ * The frames that simulated clients write. They are small, so laws can decode them cheaply.
  *
  * ```
  *  0        4          8
@@ -29,7 +29,7 @@ export function numberOf(frame: Uint8Array): number {
   return (frame[4]! | (frame[5]! << 8) | (frame[6]! << 16) | (frame[7]! << 24)) >>> 0;
 }
 
-/** Numbers for the frames of a world, and the maker of those the cores append themselves. */
+/** Assigns unique frame numbers, and builds the frames that cores append themselves. */
 export class Numbering implements FrameMaker {
   #last = 0;
 

@@ -1,8 +1,8 @@
 /**
- * One simulated node: a core, a disk, a machine, and between them the loop every host of a core runs:
+ * One simulated node: a core, a disk, a state machine, and the loop that connects them.
  *
  * ```
- *  input ─▶ step ─▶ take ─┬─▶ writes ──▶ disk ──persisted──▶ what the write proves leaves, then step
+ *  input ─▶ step ─▶ take ─┬─▶ writes ──▶ disk ──persisted──▶ send its `then` messages, then step
  *                         ├─▶ send ────▶ network
  *                         ├─▶ commit ──▶ machine ──applied──▶ step
  *                         ├─▶ settled ─▶ clients
@@ -10,8 +10,7 @@
  *                         └─▶ next_wake
  * ```
  *
- * A process that dies takes its core, its machine and its unwritten writes with it; a paused one hears
- * everything late, messages first.
+ * A crash loses the core, the state machine and unsynced writes. A paused host queues its inputs.
  */
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import { EMPTY_CONFIGURATION as NO_MEMBERS } from '../../../../src/protocols/raft/core/configuration.ts';
@@ -26,23 +25,28 @@ import type {
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { CoreStatus } from '../../../../src/protocols/raft/core/status.ts';
 import type { Chance } from './chance.ts';
-import { digestAfter } from './chronicle.ts';
-import type { Core } from './core-under-test.ts';
+import { type Chronicle, digestAfter } from './chronicle.ts';
+import type { Core, CoreMaker } from './core-under-test.ts';
 import { type DiskState, SimulatedDisk } from './disk.ts';
+import type { Numbering } from './frames.ts';
+import type { HostState } from './host-state.ts';
+import type { Laws } from './laws.ts';
 import type { LogImage, Snapshot } from './log-image.ts';
-import type { World } from './world.ts';
+import type { SimulatedNetwork } from './network.ts';
 import { orderOf } from './order.ts';
+import type { Plan } from './plan.ts';
+import type { Scheduler } from './scheduler.ts';
 
-/** Hosts round what they are to be woken at up to this. */
+/** Wake-up times are rounded up to a multiple of this interval. */
 const TICK_MS = 10;
-/** The machine tells what it has applied so much later, at most. */
+/** The longest delay before the applied index is reported to the core. */
 const APPLYING_MS = 3;
-/** Snapshots of others are kept until so many newer ones came. */
+/** The number of received snapshots that a host keeps. */
 const RECEIVED_MOST = 4;
-/** A snapshot leaves so many entries below it in the log, at most. */
+/** The most entries that compaction keeps below a snapshot. */
 const TRAILING_MOST = 10;
 
-/** Of a process that does not run. */
+/** The status of a host that is down. */
 const DOWN: CoreStatus = {
   id: '',
   role: 'follower',
@@ -68,21 +72,37 @@ interface Clock {
   readonly rate: number;
 }
 
-export class Host {
+/** The parts of the cluster that a host uses, and the events that it reports. */
+export interface HostContext {
+  readonly plan: Plan;
+  readonly make: CoreMaker;
+  readonly chance: Chance;
+  readonly scheduler: Scheduler;
+  readonly numbering: Numbering;
+  readonly chronicle: Chronicle;
+  readonly network: SimulatedNetwork;
+  readonly laws: Laws;
+  readonly hosts: readonly Host[];
+  note(text: () => string): void;
+  stepped(host: Host, input: Input): void;
+  applied(host: Host): void;
+  settled(host: Host, settled: RequestResult): void;
+  forget(host: Host): void;
+}
+
+export class Host implements HostState {
   readonly id: string;
   store = '';
   disk: SimulatedDisk;
-  /** How often it was started: what belongs to an earlier life is void. */
   life = 0;
   applied = 0;
   digest = 0;
   commit = 0;
   status: CoreStatus;
-  /** Before the turn that is being taken. */
   previous: CoreStatus;
   previousLife = 0;
   diskFailed = false;
-  readonly #world: World;
+  readonly #cluster: HostContext;
   readonly #chance: Chance;
   readonly #clock: Clock;
   #core: Core | undefined;
@@ -93,11 +113,11 @@ export class Host {
   #telling = false;
   #statusLife = 0;
 
-  constructor(world: World, id: string, image: LogImage) {
+  constructor(cluster: HostContext, id: string, image: LogImage) {
     this.id = id;
-    this.#world = world;
-    this.#chance = world.chance.named(`host ${id}`);
-    const { clocks } = world.plan;
+    this.#cluster = cluster;
+    this.#chance = cluster.chance.named(`host ${id}`);
+    const { clocks } = cluster.plan;
     this.#clock = {
       offset: clocks ? this.#chance.whole(0, 1_000_000) : 0,
       rate: clocks ? this.#chance.between(0.95, 1.05) : 1,
@@ -108,7 +128,7 @@ export class Host {
   }
 
   get bounds(): Bounds {
-    return this.#world.plan.bounds;
+    return this.#cluster.plan.bounds;
   }
 
   get up(): boolean {
@@ -123,7 +143,7 @@ export class Host {
     return this.up && this.status.role === 'leader';
   }
 
-  /** Starts a process on what a disk holds. */
+  /** Starts a process from the given disk image. */
   start(store: string, image: LogImage): void {
     this.life += 1;
     this.store = store;
@@ -137,7 +157,7 @@ export class Host {
     this.#wakeAt = undefined;
     this.#received = [];
     this.#telling = false;
-    const { plan, numbering, make } = this.#world;
+    const { plan, numbering, make } = this.#cluster;
     this.#core = make(
       {
         id: this.id,
@@ -153,19 +173,19 @@ export class Host {
     );
     this.status = this.#core.status();
     this.#statusLife = this.life;
-    this.#world.note(() => `${this.id} starts as ${store}, log ${spanOf(image)}`);
-    this.#world.laws.started(this);
+    this.#cluster.note(() => `${this.id} starts as ${store}, log ${spanOf(image)}`);
+    this.#cluster.laws.started(this);
     this.#turn(this.#core);
   }
 
-  /** @returns what is left on the disk */
+  /** Crashes the host, and returns the log that survives on its disk. */
   die(): LogImage {
     this.life += 1;
     this.#core = undefined;
     this.status = DOWN;
     const image = this.disk.cutPower();
-    this.#world.note(() => `${this.id} dies, its disk keeps ${spanOf(image)}`);
-    this.#world.forget(this);
+    this.#cluster.note(() => `${this.id} dies, its disk keeps ${spanOf(image)}`);
+    this.#cluster.forget(this);
     return image;
   }
 
@@ -173,7 +193,7 @@ export class Host {
     this.#paused = true;
   }
 
-  /** Whatever came in the meantime is seen first, as a process that was stopped finds its sockets full. */
+  /** Resumes the host, and handles the inputs that were queued during the pause. */
   resume(): void {
     this.#paused = false;
     for (const task of this.#inbox.splice(0)) this.#whenRunning(task);
@@ -183,12 +203,7 @@ export class Host {
     this.#whenRunning(() => this.#step(input));
   }
 
-  /** Runs `task` once the machine has applied up to an index; false: it has already. */
-  hasApplied(index: number): boolean {
-    return this.applied >= index;
-  }
-
-  /** A snapshot came over from another node, whole. */
+  /** Delivers a complete snapshot from another node. */
   receive(
     snapshot: Snapshot,
     from: { readonly id: string; readonly store: string; readonly term: number },
@@ -218,14 +233,14 @@ export class Host {
   #step(input: Input): void {
     const core = this.#core;
     if (core === undefined) return;
-    this.#world.stepped(this, input);
+    this.#cluster.stepped(this, input);
     core.step(input, this.#now());
     this.#turn(core);
   }
 
   #turn(core: Core): void {
     const effects = core.take();
-    const { laws } = this.#world;
+    const { laws } = this.#cluster;
     this.previous = this.status;
     this.previousLife = this.#statusLife;
     this.status = core.status();
@@ -245,13 +260,13 @@ export class Host {
   #tellTrace({ trace }: Effects): void {
     for (const event of trace) {
       if (event.kind === 'commit') continue;
-      this.#world.note(() => `${this.id} ${JSON.stringify(event)}`);
-      if (event.kind === 'became') this.#world.laws.became(this, event.role, event.term);
+      this.#cluster.note(() => `${this.id} ${JSON.stringify(event)}`);
+      if (event.kind === 'became') this.#cluster.laws.became(this, event.role, event.term);
     }
   }
 
   #write(write: Write): void {
-    const { laws } = this.#world;
+    const { laws } = this.#cluster;
     laws.wrote(this, write);
     const { snapshot: place } = write;
     const snapshot = this.#received.find(
@@ -267,22 +282,22 @@ export class Host {
     if (snapshot.place.index <= this.applied) return;
     this.applied = snapshot.place.index;
     this.digest = snapshot.digest;
-    this.#world.note(() => `${this.id} takes the snapshot at ${snapshot.place.index}`);
-    this.#world.laws.installed(this, snapshot);
+    this.#cluster.note(() => `${this.id} takes the snapshot at ${snapshot.place.index}`);
+    this.#cluster.laws.installed(this, snapshot);
     this.#tellApplied();
   }
 
   #send(message: Message): void {
-    this.#world.laws.sent(this, message);
-    this.#world.network.send(message);
+    this.#cluster.laws.sent(this, message);
+    this.#cluster.network.send(message);
   }
 
   #learn(commit: number): void {
     if (commit <= this.commit) return;
     const from = this.commit;
     this.commit = commit;
-    this.#world.chronicle.extend(this, commit);
-    this.#world.laws.committed(this, from, commit);
+    this.#cluster.chronicle.extend(this, commit);
+    this.#cluster.laws.committed(this, from, commit);
   }
 
   #apply(core: Core, commit: number): void {
@@ -293,10 +308,10 @@ export class Host {
         throw new Error(`${this.id} cannot find the committed entry ${this.applied + 1}`);
       this.applied += 1;
       this.digest = digestAfter(this.digest, entry);
-      this.#world.laws.applied(this, entry);
+      this.#cluster.laws.applied(this, entry);
     }
     this.#tellApplied();
-    this.#world.clients.applied(this);
+    this.#cluster.applied(this);
   }
 
   #tellApplied(): void {
@@ -311,7 +326,7 @@ export class Host {
 
   #snapshotWhenDue(): void {
     const since = this.applied - (this.disk.issued.snapshot?.place.index ?? 0);
-    if (!this.up || since < this.#world.plan.snapshot_every) return;
+    if (!this.up || since < this.#cluster.plan.snapshot_every) return;
     const snapshot = this.#takeSnapshot();
     if (snapshot === undefined) return;
     const { index } = snapshot.place;
@@ -323,7 +338,7 @@ export class Host {
     this.#step({ kind: 'compacted', floor: { term, index: floor } });
   }
 
-  /** Of what is applied now; undefined while that is not durable here. */
+  /** Takes a snapshot at the applied index. Returns undefined if that index is not durable yet. */
   #takeSnapshot(): Snapshot | undefined {
     const { durable, issued } = this.disk;
     const index = this.applied;
@@ -337,7 +352,7 @@ export class Host {
   }
 
   #settle(settled: RequestResult): void {
-    this.#world.settled(this, settled);
+    this.#cluster.settled(this, settled);
   }
 
   #fetch({ peer, from, bytes }: Fetch): void {
@@ -360,8 +375,8 @@ export class Host {
       kept !== undefined && kept.place.index >= atLeast ? kept : this.#takeSnapshot();
     const from = { id: this.id, store: this.store, term: this.status.term };
     this.#later(this.#chance.between(1, 60), () => {
-      const { network } = this.#world;
-      const to = this.#world.hosts.find(({ id }) => id === peer);
+      const { network } = this.#cluster;
+      const to = this.#cluster.hosts.find(({ id }) => id === peer);
       const arrives = snapshot !== undefined && to?.up === true && network.connects(this.id, peer);
       if (arrives) to.receive(snapshot, from);
       const index = snapshot?.place.index ?? atLeast;
@@ -387,20 +402,20 @@ export class Host {
     });
   }
 
-  /** For this life only, and not while the process is stopped. */
+  /** Schedules a task. A crash cancels the task, and a pause defers it. */
   #later(delay: number, task: () => void): void {
     const { life } = this;
-    this.#world.scheduler.after(delay, () => {
+    this.#cluster.scheduler.after(delay, () => {
       if (this.life === life) this.#whenRunning(task);
     });
   }
 
   #now(): number {
-    return Math.floor(this.#world.scheduler.now * this.#clock.rate + this.#clock.offset);
+    return Math.floor(this.#cluster.scheduler.now * this.#clock.rate + this.#clock.offset);
   }
 
   #diskWith(image: LogImage, life: number): SimulatedDisk {
-    const { scheduler, plan } = this.#world;
+    const { scheduler, plan } = this.#cluster;
     const state: DiskState = { kind: 'sound', latency: plan.disk };
     const inThisLife = (task: () => void): void => {
       if (this.life === life) this.#whenRunning(task);

@@ -1,7 +1,4 @@
-/**
- * A law watches what happens in a simulated world and says when it was broken. Laws never change
- * anything and never look into a core: they see what a host sees, and the disks.
- */
+/** A law is an invariant of the simulation. It observes hosts and disks, never a core's internals, and changes nothing. */
 import type {
   Effects,
   Role,
@@ -12,35 +9,34 @@ import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Asked } from './asked.ts';
 import type { Chronicle } from './chronicle.ts';
-import type { Host } from './host.ts';
+import type { HostState } from './host-state.ts';
 import type { LogImage, Snapshot } from './log-image.ts';
 
-/** What a law may look at besides the moment it is told of. */
+/** The cluster state that a law may read at any time. */
 export interface Observed {
-  readonly hosts: readonly Host[];
+  readonly hosts: readonly HostState[];
   readonly chronicle: Chronicle;
-  /** What each store that ever was holds durably; that of a lost disk stays as it was. */
+  /** The durable log of every store by id, including stores whose disk was wiped. */
   readonly stores: ReadonlyMap<string, LogImage>;
 }
 
 export interface Law {
   readonly name: string;
-  started?(host: Host): void;
-  became?(host: Host, role: Role, term: number): void;
-  /** Before the write is in `host.disk.issued`. */
-  wrote?(host: Host, write: Write): void;
-  /** At the moment the message leaves. */
-  sent?(host: Host, message: Message): void;
-  /** The host was told that everything up to `to` is committed; up to `from` it knew. */
-  committed?(host: Host, from: number, to: number): void;
-  applied?(host: Host, entry: Entry): void;
-  installed?(host: Host, snapshot: Snapshot): void;
+  started?(host: HostState): void;
+  became?(host: HostState, role: Role, term: number): void;
+  /** Called before the write is added to `host.disk.issued`. */
+  wrote?(host: HostState, write: Write): void;
+  sent?(host: HostState, message: Message): void;
+  /** Called when the host's commit index advances from `from` to `to`. */
+  committed?(host: HostState, from: number, to: number): void;
+  applied?(host: HostState, entry: Entry): void;
+  installed?(host: HostState, snapshot: Snapshot): void;
   asked?(asked: Asked): void;
   settled?(asked: Asked, settled: RequestResult): void;
-  /** A read was answered from a machine that had applied up to here. */
+  /** Called when a read is served at the given applied index. */
   served?(asked: Asked, applied: number): void;
-  /** After each turn of the host's loop. */
-  turned?(host: Host, effects: Effects): void;
+  /** Called after each turn of the host's loop. */
+  turned?(host: HostState, effects: Effects): void;
 }
 
 export type LawMaker = (observed: Observed, broken: (how: string) => void) => Law;

@@ -1,4 +1,4 @@
-/** All laws together: each moment is told to those that watch for it, and what they find broken is collected. */
+/** Dispatches each event to the laws that handle it, and collects their violations. */
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import type {
   Effects,
@@ -8,7 +8,7 @@ import type {
 } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Asked } from './asked.ts';
-import type { Host } from './host.ts';
+import type { HostState } from './host-state.ts';
 import type { Law, LawMaker, Observed } from './law.ts';
 import type { Snapshot } from './log-image.ts';
 import { acknowledgedIsKept } from './laws/acknowledged-is-kept.ts';
@@ -84,31 +84,31 @@ export class Laws {
     };
   }
 
-  started(host: Host): void {
+  started(host: HostState): void {
     for (const law of this.#watching.started) law.started?.(host);
   }
 
-  became(host: Host, role: Role, term: number): void {
+  became(host: HostState, role: Role, term: number): void {
     for (const law of this.#watching.became) law.became?.(host, role, term);
   }
 
-  wrote(host: Host, write: Write): void {
+  wrote(host: HostState, write: Write): void {
     for (const law of this.#watching.wrote) law.wrote?.(host, write);
   }
 
-  sent(host: Host, message: Message): void {
+  sent(host: HostState, message: Message): void {
     for (const law of this.#watching.sent) law.sent?.(host, message);
   }
 
-  committed(host: Host, from: number, to: number): void {
+  committed(host: HostState, from: number, to: number): void {
     for (const law of this.#watching.committed) law.committed?.(host, from, to);
   }
 
-  applied(host: Host, entry: Entry): void {
+  applied(host: HostState, entry: Entry): void {
     for (const law of this.#watching.applied) law.applied?.(host, entry);
   }
 
-  installed(host: Host, snapshot: Snapshot): void {
+  installed(host: HostState, snapshot: Snapshot): void {
     for (const law of this.#watching.installed) law.installed?.(host, snapshot);
   }
 
@@ -124,7 +124,7 @@ export class Laws {
     for (const law of this.#watching.served) law.served?.(asked, applied);
   }
 
-  turned(host: Host, effects: Effects): void {
+  turned(host: HostState, effects: Effects): void {
     for (const law of this.#watching.turned) law.turned?.(host, effects);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A log as a disk holds it, without the disk: hard state, what lies before the log, entries. Each node of
- * a simulated world has two of them: what its core asked to be written, and what survives a power cut.
+ * An in-memory Raft log: hard state, snapshot and entries. Each simulated disk has two images, one with all issued
+ * writes and one with the writes that survive a power cut.
  *
  * ```
  *   snapshot ──────────────┐
@@ -13,7 +13,7 @@ import type { Entry, EntryId } from '../../../../src/protocols/raft/core/entry.t
 import type { HardState, RestoredState, Write } from '../../../../src/protocols/raft/core/input.ts';
 import type { SnapshotMetadata } from '../../../../src/protocols/raft/core/messages.ts';
 
-/** A snapshot of the machine; `digest` stands for everything that was applied up to its place. */
+/** A state-machine snapshot. `digest` covers all entries up to its index. */
 export interface Snapshot {
   readonly place: SnapshotMetadata;
   readonly digest: number;
@@ -31,11 +31,11 @@ export class LogImage {
   floor: EntryId = { term: 0, index: 0 };
   /** `entries[0]` has the index after the floor's. */
   entries: Entry[] = [];
-  /** Ascending; the first is what holds at the floor. */
+  /** Sorted by index. The first configuration is the one in force at the floor. */
   configurations: ConfigurationAt[] = [];
   snapshot: Snapshot | undefined;
 
-  /** How a new cluster begins: all voters alike. */
+  /** Returns the initial log of a founding voter. */
   static bootstrapped(configuration: Configuration): LogImage {
     const image = new LogImage();
     image.configurations.push({ index: 0, configuration });
@@ -68,12 +68,12 @@ export class LogImage {
     return place.index < this.floor.index || this.termOf(place.index) === place.term;
   }
 
-  /** The members in force for this log: the newest it holds. */
+  /** The newest configuration in the log. */
   get configuration(): Configuration | undefined {
     return this.configurations.at(-1)?.configuration;
   }
 
-  /** The members that held at an index, which is not below the floor. */
+  /** Returns the configuration in force at `index`, which must not be below the floor. */
   configurationAt(index: number): Configuration | undefined {
     return this.configurations.findLast((change) => change.index <= index)?.configuration;
   }

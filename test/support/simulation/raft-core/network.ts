@@ -1,24 +1,24 @@
 /**
- * A network that loses, delays, repeats and reorders messages, and whose links can be cut one way.
- * A message needs its link both when it is sent and when it arrives, so a cut takes what is on its way.
+ * A network that loses, delays, duplicates and reorders messages. Links can be cut in one direction. A link is checked
+ * both on sending and on arrival, so a cut also drops messages in flight.
  */
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
 import type { Chance } from './chance.ts';
 import type { Scheduler } from './scheduler.ts';
 
-/** How bad the links are. */
+/** The error rates and the latency of all links. */
 export interface Noise {
   readonly loss: number;
   readonly duplication: number;
-  /** The share of messages that come once more much later, when much may have changed. */
+  /** The share of messages that are delivered again much later. */
   readonly replay: number;
   /** The share of messages that may overtake others. */
   readonly reordering: number;
-  /** Milliseconds, drawn for each message from [least, most). */
+  /** The delay of a message in milliseconds, uniform in [least, most). */
   readonly delay: { readonly least: number; readonly most: number };
 }
 
-/** What comes once more comes so much later, at most. */
+/** The longest delay of a replayed message. */
 export const REPLAY_MS_MOST = 1_500;
 
 export const QUIET: Noise = {
@@ -34,7 +34,7 @@ export class SimulatedNetwork {
   readonly #scheduler: Scheduler;
   readonly #chance: Chance;
   readonly #deliver: (message: Message) => void;
-  /** How many faults cut a link at the moment. */
+  /** The number of active cuts on each link. */
   readonly #cuts = new Map<string, number>();
   #healed = 0;
   readonly #newest = new Map<string, number>();
@@ -59,12 +59,12 @@ export class SimulatedNetwork {
     if (this.#chance.happens(replay)) this.#replay(message);
   }
 
-  /** Whether the link leads from one to the other at this moment. */
+  /** Reports whether the link is open in this direction. */
   connects(from: string, to: string): boolean {
     return this.#whole(link(from, to));
   }
 
-  /** Cuts links, each in one direction. @returns what mends them; links may be cut more than once */
+  /** Cuts directed links, and returns a function that undoes the cut. Cuts may overlap. */
   cut(links: readonly (readonly [from: string, to: string])[]): () => void {
     const names = links.map(([from, to]) => link(from, to));
     const healed = this.#healed;
@@ -74,13 +74,13 @@ export class SimulatedNetwork {
     };
   }
 
-  /** Mends everything. */
+  /** Removes all cuts. */
   heal(): void {
     this.#healed += 1;
     this.#cuts.clear();
   }
 
-  /** A delay such as a message has, for what takes other ways. */
+  /** Returns a random one-way delay. Snapshot transfers use it too. */
   delay(): number {
     return this.#chance.between(this.noise.delay.least, this.noise.delay.most);
   }

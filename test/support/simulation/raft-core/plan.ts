@@ -1,9 +1,9 @@
 /**
- * A run as data, drawn from its seed before anything happens: how many nodes, how bad the links, how tight
- * the bounds, and what goes wrong when. Being data, it can be printed, shrunk and run again.
+ * A plan describes a run: cluster size, link quality, bounds and the fault schedule. It is plain data generated from
+ * the seed, so it can be printed, shrunk and replayed.
  *
- * Each seed draws which kinds of faults take part at all (swarm testing, Groce et al. 2012): a run with
- * everything at once hides what needs one kind alone.
+ * Each seed enables a random subset of the fault kinds (swarm testing, Groce et al. 2012), because one kind can mask
+ * the bugs that another would expose.
  */
 import type { Bounds, Timing } from '../../../../src/protocols/raft/core/input.ts';
 import {
@@ -28,7 +28,7 @@ const CONDITIONS = [
   'compaction',
   'small_bounds',
 ] as const;
-/** What happens at a moment and lasts for a while. */
+/** Faults that have a start time and a duration. */
 export const TIMED = [
   'partition',
   'one_way',
@@ -53,14 +53,14 @@ export type Fault = Condition | TimedFault;
 export const FAULTS: readonly Fault[] = [...CONDITIONS, ...TIMED];
 
 export interface Plan extends PlanInCommon<TimedFault> {
-  /** Clocks that differ and run up to a twentieth fast or slow. */
+  /** Whether clocks have random offsets, and drift by up to 5 %. */
   readonly clocks: boolean;
   readonly disk: Latency;
-  /** A snapshot after so many applied entries; Infinity: never. */
+  /** The number of applied entries between snapshots. Infinity disables periodic snapshots. */
   readonly snapshot_every: number;
   readonly timing: Timing;
   readonly bounds: Bounds;
-  /** When all is well again, a node is cut off and comes back: nobody may be disturbed by it. */
+  /** Whether to run the check in `rejoin.ts` after recovery. */
   readonly returning: boolean;
 }
 
@@ -88,12 +88,12 @@ const WIDE: Bounds = {
   promotion_lag: 256,
 };
 
-/** So often a fault kind takes part in a seed. */
+/** The probability that a seed enables a fault kind. */
 const TAKES_PART = 0.35;
 /** Events of one kind per simulated second. */
 const PER_SECOND = 0.9;
 const SHORT_MS = 3_000;
-/** Of a sync. */
+/** The longest sync of a run with slow disks. */
 const SLOWEST_MS = 2_000;
 
 export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
@@ -143,7 +143,7 @@ function drawNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
   };
 }
 
-/** Now and then all disks are slower than an election timeout, for the whole run. */
+/** Picks the sync latency of all disks. In a few runs it exceeds the election timeout. */
 function drawLatency(chance: Chance): Latency {
   if (chance.named('slow').happens(0.06)) return { least: 200, most: SLOWEST_MS };
   const least = chance.between(0.05, 1);

@@ -1,18 +1,18 @@
 /**
- * I7: when faults end and a majority lives, everything gets well again within a bound: one leader, the
- * members that were wanted, fresh writes and reads answered through every member, equal logs and machines,
- * and nothing that was ever asked of a living process left without an answer.
+ * I7: after the faults end, the group must recover in bounded time. It needs one leader, the target membership, new
+ * writes, a read at every member, equal logs and state machines, and no unsettled request at a live process.
  */
 import type { Asked } from './asked.ts';
 import type { Host } from './host.ts';
+import type { HostState } from './host-state.ts';
 import type { World } from './world.ts';
 
 /**
- * Everything must be well after so many of the longest election timeouts, or so long after some log has last grown: where
- * bounds let a new store have one entry at a time, a thousand take their time.
+ * The recovery deadline, in maximum election timeouts. It is renewed while hosts apply entries, because a new store
+ * catches up slowly under small bounds.
  */
 const TIMEOUTS = 30;
-/** The disks may need so many syncs besides, one after another. */
+/** The number of sequential syncs that is added to the deadline. */
 const SYNCS = 8;
 const SPANS_MAX = 20;
 const LOOKS_EVERY_MS = 25;
@@ -27,7 +27,7 @@ export class Recovery {
     this.#world = world;
   }
 
-  /** @returns what is still wrong at the end of the bound */
+  /** Ends the faults, and returns the conditions that are still unmet at the deadline. */
   run(): readonly string[] {
     const { trouble, clients, scheduler, plan } = this.#world;
     this.#world.note(() => '══ faults end');
@@ -54,7 +54,7 @@ export class Recovery {
     return this.#world.hosts.reduce((sum, host) => sum + host.applied, 0);
   }
 
-  /** What is missing yet, asking for what nobody has asked for. */
+  /** Returns the unmet conditions, and starts the probe writes and reads that are still needed. */
   #missing(): readonly string[] {
     const { leader, hosts, administrator } = this.#world;
     const leaders = hosts.filter((host) => host.leads);
@@ -109,10 +109,10 @@ export class Recovery {
 }
 
 /**
- * A member does. One that was removed is told when it asks for votes, if any of those it knows is a member still; who was only
- * learning asks for none: whole nodes ask about their standing, and are told then.
+ * Reports whether a host can learn the outcome of its requests. A member can. A removed voter can if it requests a vote
+ * from a current member. A removed learner cannot, because only whole nodes poll for their removal.
  */
-function mayKnow(host: Host, members: readonly Host[]): boolean {
+function mayKnow(host: HostState, members: readonly Host[]): boolean {
   const { voters, outgoing } = host.status.configuration;
   const known = new Set([...voters, ...outgoing].map(({ store }) => store));
   return members.some(

@@ -1,16 +1,16 @@
-/** A plan run from beginning to end: safety while things go wrong, recovery, and the return of one who was away. */
+/** Runs a plan: the fault phase, recovery, and optionally the rejoin check. */
 import type { CoreMaker } from './core-under-test.ts';
 import type { Violation } from './laws.ts';
 import type { Plan } from './plan.ts';
 import { Recovery } from './recovery.ts';
 import type { Figures } from '../story.ts';
-import { returning } from './returning.ts';
+import { checkRejoin } from './rejoin.ts';
 import { World } from './world.ts';
 
 export interface Outcome {
   readonly violations: readonly Violation[];
   readonly steps: number;
-  /** Equal for equal runs. */
+  /** A hash of the run's events. The same plan always gives the same hash. */
   readonly fingerprint: number;
   readonly lines: readonly string[];
   readonly figures: Figures;
@@ -21,7 +21,7 @@ export function run(plan: Plan, make: CoreMaker, recorded = false): Outcome {
   const world = new World(plan, make, recorded);
   world.runUntil(plan.milliseconds);
   blame(world, 'recovery', () => new Recovery(world).run());
-  if (plan.returning) blame(world, 'returning', () => returning(world));
+  if (plan.returning) blame(world, 'returning', () => checkRejoin(world));
   return {
     violations: world.laws.violations,
     steps: world.steps,

@@ -1,7 +1,4 @@
-/**
- * Virtual time. Tasks run in the order of their times; those of one moment in the order in which they
- * were asked for, never in one the engine chooses. An hour passes as fast as its tasks run.
- */
+/** Runs tasks in virtual time. Tasks that are due at the same time run in the order in which they were scheduled. */
 export interface Task {
   readonly at: number;
   readonly order: number;
@@ -23,7 +20,7 @@ export class Scheduler {
     this.after(Math.max(0, time - this.now), run);
   }
 
-  /** Runs the next task. @returns false when nothing is left, or nothing before `end` */
+  /** Runs the next task. Returns false if no task is due by `end`. */
   step(end: number): boolean {
     const next = this.#heap[0];
     if (next === undefined || next.at > end) return false;

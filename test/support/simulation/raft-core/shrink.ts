@@ -1,4 +1,4 @@
-/** Makes a failing plan of cores small, as long as the same law stays broken (`../shrinking.ts`). */
+/** Shrinks a failing plan of the core simulator. See `../shrinking.ts`. */
 import { shrinkPlan, type Shrunk, smallerInCommon } from '../shrinking.ts';
 import type { CoreMaker } from './core-under-test.ts';
 import type { Plan } from './plan.ts';

@@ -1,4 +1,4 @@
-/** The story of a run of cores: every input of every core is a part of it. */
+/** The trace of a core simulation. Every input to a core is hashed into the fingerprint. */
 import type { Input } from '../../../../src/protocols/raft/core/input.ts';
 import { Story } from '../story.ts';
 

@@ -1,6 +1,6 @@
 /**
- * What goes wrong, one small rule per kind of fault. Nothing here breaks what Raft is promised: disks keep
- * what they said they keep, and never so many are lost that no majority is left of those who voted.
+ * Injects the faults of a plan within Raft's assumptions: synced writes survive a crash, and a disk is wiped only if a
+ * majority of the voters keeps its data.
  */
 import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
@@ -10,7 +10,8 @@ import { LogImage } from './log-image.ts';
 import { QUIET } from './network.ts';
 import type { Happening } from '../plan-in-common.ts';
 import type { Plan, TimedFault } from './plan.ts';
-import type { World } from './world.ts';
+import type { Administrator } from './administrator.ts';
+import type { Cluster } from './cluster.ts';
 
 interface Affliction {
   readonly target: Host;
@@ -20,12 +21,13 @@ interface Affliction {
 
 type Link = readonly [from: string, to: string];
 
-/** A peer's process that is gone resets connections, mostly. */
+/** The probability that a peer notices a crash through a connection reset. */
 const TELLS_OF_DEATH = 0.7;
 const RESTART_LATEST_MS = 400;
 
 export class Trouble {
-  readonly #world: World;
+  readonly #cluster: Cluster;
+  readonly #administrator: Administrator;
   readonly #chance: Chance;
   readonly #afflictions: { readonly [F in TimedFault]: (affliction: Affliction) => void } = {
     partition: (affliction) => this.#cutFor(affliction, this.#sides(affliction)),
@@ -39,7 +41,7 @@ export class Trouble {
     hung_disk: ({ target, lasts }) => this.#hang(target, lasts),
     failing_disk: ({ target, lasts }) => this.#fail(target, lasts),
     wiped_disk: ({ target, lasts }) => this.#wipe(target, lasts),
-    membership: ({ chance }) => this.#world.administrator.wish(chance.below(2 ** 31)),
+    membership: ({ chance }) => this.#administrator.wish(chance.below(2 ** 31)),
     transfer: ({ target, chance }) => this.#transfer(target, chance),
     suspicion: ({ target, lasts, chance }) => this.#suspect(target, lasts, chance),
     disconnect: ({ target }) => this.#disconnect(target),
@@ -47,17 +49,18 @@ export class Trouble {
   #wipes = 0;
   #over = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#chance = world.chance.named('trouble');
-    const { happenings } = world.plan;
+  constructor(cluster: Cluster, administrator: Administrator) {
+    this.#cluster = cluster;
+    this.#administrator = administrator;
+    this.#chance = cluster.chance.named('trouble');
+    const { happenings } = cluster.plan;
     for (const happening of happenings)
-      world.scheduler.at(happening.at, () => this.#happen(happening));
+      cluster.scheduler.at(happening.at, () => this.#happen(happening));
   }
 
-  /** Nothing goes wrong from here on, and who is down comes back. */
+  /** Ends all faults, and restarts the hosts that are down. */
   end(): void {
-    const { network, hosts, plan } = this.#world;
+    const { network, hosts, plan } = this.#cluster;
     this.#over = true;
     network.heal();
     network.noise = QUIET;
@@ -70,43 +73,43 @@ export class Trouble {
     for (const host of hosts) this.#trustEverybody(host);
   }
 
-  /** Cuts a node off from everybody. @returns what brings it back */
+  /** Isolates a host, and returns a function that reconnects it. */
   cutOff(target: Host): () => void {
-    this.#world.note(() => `── ${target.id} is cut off`);
-    return this.#world.network.cut(this.#links().filter((link) => link.includes(target.id)));
+    this.#cluster.note(() => `── ${target.id} is cut off`);
+    return this.#cluster.network.cut(this.#links().filter((link) => link.includes(target.id)));
   }
 
-  /** A message came to a process that does not run; the sender may hear of it. */
-  nobodyThere({ from, to }: Message): void {
-    const sender = this.#world.hosts.find(({ id }) => id === from);
+  /** Handles a message to a host that is down. Sometimes notifies the sender. */
+  undeliverable({ from, to }: Message): void {
+    const sender = this.#cluster.hosts.find(({ id }) => id === from);
     if (this.#chance.happens(0.2)) sender?.tell({ kind: 'unreachable', peer: to });
   }
 
   #happen({ fault, target, lasts, draw }: Happening<TimedFault>): void {
     if (this.#over) return;
-    const { hosts, leader } = this.#world;
+    const { hosts, leader } = this.#cluster;
     const host = target === 'leader' ? leader : hosts[target % hosts.length];
     if (host === undefined) return;
-    this.#world.story.figures.count(`fault ${fault}`);
-    this.#world.note(() => `── ${fault} at ${host.id} for ${lasts} ms`);
+    this.#cluster.story.figures.count(`fault ${fault}`);
+    this.#cluster.note(() => `── ${fault} at ${host.id} for ${lasts} ms`);
     this.#afflictions[fault]({ target: host, lasts, chance: new Chance(draw) });
   }
 
   #cutFor({ lasts }: Affliction, links: readonly Link[]): void {
     if (this.#over) return;
-    this.#world.note(() => `cut: ${links.map(([from, to]) => `${from}>${to}`).join(' ')}`);
-    const mend = this.#world.network.cut(links);
-    this.#world.scheduler.after(lasts, () => {
-      this.#world.note(() => 'mended');
+    this.#cluster.note(() => `cut: ${links.map(([from, to]) => `${from}>${to}`).join(' ')}`);
+    const mend = this.#cluster.network.cut(links);
+    this.#cluster.scheduler.after(lasts, () => {
+      this.#cluster.note(() => 'mended');
       mend();
     });
   }
 
-  /** The target alone, or two sides drawn by chance. */
+  /** Returns the links to cut in order to isolate the target, or to split the nodes at random. */
   #sides({ target, chance }: Affliction): readonly Link[] {
     const alone = chance.happens(0.5);
     const side = new Set(
-      this.#world.hosts
+      this.#cluster.hosts
         .filter((host) => (alone ? host === target : chance.happens(0.5)))
         .map(({ id }) => id),
     );
@@ -119,11 +122,11 @@ export class Trouble {
     return this.#links().filter((link) => link[end] === target.id && chance.happens(share));
   }
 
-  /** Two sides that only the target can reach both. */
+  /** Returns the links to cut so that only the target connects two random sides. */
   #aroundBridge({ target, chance }: Affliction): readonly Link[] {
     const { id } = target;
     const side = new Set(
-      this.#world.hosts.filter(() => chance.happens(0.5)).map((host) => host.id),
+      this.#cluster.hosts.filter(() => chance.happens(0.5)).map((host) => host.id),
     );
     return this.#links().filter(
       ([from, to]) => from !== id && to !== id && side.has(from) !== side.has(to),
@@ -134,13 +137,13 @@ export class Trouble {
     const { chance, target } = affliction;
     const links = this.#links().filter((link) => link.includes(target.id) && chance.happens(0.6));
     for (let begin = 0; begin < affliction.lasts; begin += chance.whole(30, 200))
-      this.#world.scheduler.after(begin, () =>
+      this.#cluster.scheduler.after(begin, () =>
         this.#cutFor({ ...affliction, lasts: chance.whole(10, 100) }, links),
       );
   }
 
   #links(): readonly Link[] {
-    const ids = this.#world.hosts.map(({ id }) => id);
+    const ids = this.#cluster.hosts.map(({ id }) => id);
     return ids.flatMap((from) => ids.filter((to) => to !== from).map((to): Link => [from, to]));
   }
 
@@ -153,14 +156,14 @@ export class Trouble {
   }
 
   #powerCut({ lasts, chance }: Affliction): void {
-    for (const host of this.#world.hosts)
+    for (const host of this.#cluster.hosts)
       this.#crash(host, lasts + chance.below(RESTART_LATEST_MS));
   }
 
   #comeBack(target: Host, store: string, image: LogImage, lasts: number): void {
     const { life } = target;
     this.#waiting.set(target, { store, image });
-    this.#world.scheduler.after(lasts, () => {
+    this.#cluster.scheduler.after(lasts, () => {
       if (target.life === life) this.#restart(target);
     });
   }
@@ -172,7 +175,7 @@ export class Trouble {
     const found = this.#waiting.get(target);
     if (found === undefined) return;
     this.#waiting.delete(target);
-    this.#world.start(target, found.store, found.image);
+    this.#cluster.start(target, found.store, found.image);
     for (const host of this.#others(target))
       host.tell({ kind: 'suspect', peer: target.id, dead: false });
   }
@@ -180,7 +183,7 @@ export class Trouble {
   #tellOfDeath(target: Host): void {
     for (const host of this.#others(target)) {
       if (!this.#chance.happens(TELLS_OF_DEATH)) continue;
-      this.#world.scheduler.after(this.#chance.between(1, 30), () => {
+      this.#cluster.scheduler.after(this.#chance.between(1, 30), () => {
         if (target.up) return;
         host.tell({ kind: 'unreachable', peer: target.id });
         host.tell({ kind: 'suspect', peer: target.id, dead: true });
@@ -191,7 +194,7 @@ export class Trouble {
   #pause(target: Host, lasts: number): void {
     const { life } = target;
     target.pause();
-    this.#world.scheduler.after(lasts, () => {
+    this.#cluster.scheduler.after(lasts, () => {
       if (target.life === life) target.resume();
     });
   }
@@ -209,17 +212,17 @@ export class Trouble {
 
   #recover(target: Host, lasts: number): void {
     const { disk } = target;
-    this.#world.scheduler.after(lasts, () => {
+    this.#cluster.scheduler.after(lasts, () => {
       if (target.disk === disk && !target.diskFailed)
-        disk.become({ kind: 'sound', latency: this.#world.plan.disk });
+        disk.become({ kind: 'sound', latency: this.#cluster.plan.disk });
     });
   }
 
-  /** The process goes on for a while without its disk, then it is started on another machine with it. */
+  /** Makes the disk fail. After `lasts`, the process crashes, and later restarts with its data on a working disk. */
   #fail(target: Host, lasts: number): void {
     const { life } = target;
     target.disk.become({ kind: 'failing' });
-    this.#world.scheduler.after(lasts, () => {
+    this.#cluster.scheduler.after(lasts, () => {
       if (target.life === life && !this.#over) this.#crash(target, lasts);
     });
   }
@@ -229,15 +232,15 @@ export class Trouble {
     target.die();
     this.#tellOfDeath(target);
     this.#wipes += 1;
-    this.#world.story.figures.count('disk lost');
+    this.#cluster.story.figures.count('disk lost');
     target.store = `${target.id}/${this.#wipes + 1}`;
     this.#comeBack(target, target.store, new LogImage(), lasts);
   }
 
-  /** Whether every group of members that any log holds keeps a majority without this store. */
+  /** Reports whether every configuration on any disk keeps a majority without the target's store. */
   #maySpare(target: Host): boolean {
-    const { hosts, administrator } = this.#world;
-    if (administrator.waiting) return false;
+    const { hosts } = this.#cluster;
+    if (this.#administrator.waiting) return false;
     const images = hosts.flatMap(({ disk: { durable, issued } }) => [durable, issued]);
     return images.every((image) =>
       image.configurations.every(({ configuration }) => this.#survives(configuration, target)),
@@ -245,7 +248,7 @@ export class Trouble {
   }
 
   #survives({ voters, outgoing }: Configuration, target: Host): boolean {
-    const { hosts } = this.#world;
+    const { hosts } = this.#cluster;
     return [voters, outgoing].every((members) => {
       const left = members.filter(({ store }) =>
         hosts.some((host) => host !== target && host.store === store),
@@ -255,20 +258,20 @@ export class Trouble {
   }
 
   #transfer(target: Host, chance: Chance): void {
-    const { leader, hosts } = this.#world;
+    const { leader, hosts } = this.#cluster;
     const to = chance.happens(0.3) ? undefined : chance.pick(hosts).id;
     const asked = chance.happens(0.9) ? (leader ?? target) : target;
     if (!asked.up) return;
-    const { id } = this.#world.ask(asked, 'transfer', 0);
+    const { id } = this.#cluster.ask(asked, 'transfer', 0);
     asked.tell({ kind: 'transfer', id, to });
   }
 
-  /** Some believe wrongly that the target is dead. */
+  /** Makes some hosts falsely suspect that the target is dead. */
   #suspect(target: Host, lasts: number, chance: Chance): void {
     for (const host of this.#others(target)) {
       if (!chance.happens(0.6)) continue;
       host.tell({ kind: 'suspect', peer: target.id, dead: true });
-      this.#world.scheduler.after(lasts, () =>
+      this.#cluster.scheduler.after(lasts, () =>
         host.tell({ kind: 'suspect', peer: target.id, dead: false }),
       );
     }
@@ -286,11 +289,11 @@ export class Trouble {
   }
 
   #others(target: Host): readonly Host[] {
-    return this.#world.hosts.filter((host) => host !== target);
+    return this.#cluster.hosts.filter((host) => host !== target);
   }
 }
 
-/** What a plan means, in words, for a story. */
+/** Formats a plan for a report. */
 export function told({ seed, voters, spares, milliseconds, noise, happenings }: Plan): string {
   const links = `loss ${noise.loss.toFixed(2)}, repeated ${noise.duplication.toFixed(2)} (late ${noise.replay.toFixed(2)}), delay up to ${noise.delay.most.toFixed(0)} ms`;
   const events = happenings.map(

@@ -1,7 +1,4 @@
-/**
- * What was agreed, as seen from outside: the first node that applied an index decides what everybody else
- * must find there, and what it must lead to. No node of the world ever reads it.
- */
+/** The reference log that laws compare nodes with. The first node to apply an index defines its entry and outcome. */
 import type { GroupId } from '../../../../src/log/format/group.ts';
 
 export interface Decided {

@@ -1,7 +1,6 @@
 /**
- * Clients of a simulated cluster: each wants one thing at a time of an object of its choice, at any node,
- * and writes down what it asked and heard. Who did not hear may ask again under the same key, elsewhere, and
- * gives up at last. What they want, and what replies mean, is as with real clients of real clusters.
+ * Simulated clients that record a history. Each runs one operation at a time, on a random object at a random node, and
+ * may retry with the same deduplication key. They share their workload with the clients of real clusters.
  */
 import { type Command, type DedupKey } from '../../../../src/log/format/command.ts';
 import { toWriteResult } from '../../../../src/api/endpoint/proposal.ts';
@@ -23,18 +22,18 @@ import {
 import { keysOf, pick, type Wisher, wisher } from '../../linearizability/wishes.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Running, SimulatedNode } from './node.ts';
-import type { World } from './world.ts';
+import type { Cluster } from './cluster.ts';
 
 const RETRIES_MAX = 3;
 const PATIENCE_MS = 1_500;
 const REST_MS = 30;
 const REST_MS_MAX = 500;
-/** The way between a client and a node, at most. */
+/** The longest one-way delay between a client and a node. */
 const WAY_MS = 2;
-/** So many clients of all use a session instead of keys. */
+/** The share of clients that use a session instead of idempotency keys. */
 const SESSIONS = 0.4;
 
-/** What is asked, and the mark it keeps while it is asked again. */
+/** An operation, with the deduplication key that all its attempts share. */
 interface Asked {
   readonly client: string;
   readonly key: string;
@@ -43,10 +42,10 @@ interface Asked {
 }
 
 export class Clients {
-  readonly #world: World;
+  readonly #cluster: Cluster;
   readonly #chance: Chance;
   readonly #slots: readonly string[];
-  /** How often each object was over, and another began in its place. */
+  /** The generation of each slot. It advances when the slot's object has ended. */
   readonly #lives = new Map<string, number>();
   readonly #operations = new Map<number, Operation>();
   #called = 0;
@@ -54,19 +53,19 @@ export class Clients {
   #busy = 0;
   #stopped = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#chance = world.chance.named('clients');
-    this.#slots = keysOf(world.plan.objects, SERVED);
-    for (let client = 1; client <= world.plan.clients; client += 1) void this.#live(`c${client}`);
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#chance = cluster.chance.named('clients');
+    this.#slots = keysOf(cluster.plan.objects, SERVED);
+    for (let client = 1; client <= cluster.plan.clients; client += 1) void this.#live(`c${client}`);
   }
 
-  /** Nobody asks for anything new from here on. */
+  /** Stops new operations. */
   stop(): void {
     this.#stopped = true;
   }
 
-  /** Whether anybody still waits for an answer. */
+  /** Whether all clients have finished. */
   get isQuiet(): boolean {
     return this.#busy === 0;
   }
@@ -75,7 +74,7 @@ export class Clients {
     return [...this.#operations.values()];
   }
 
-  /** Asks a node to decide a command. */
+  /** Proposes a command at a node, outside the history. Returns undefined on a timeout. */
   async command(node: SimulatedNode, command: Command): Promise<Reply | undefined> {
     return this.#sent(node, (running) => this.#propose(node, running, command));
   }
@@ -85,7 +84,7 @@ export class Clients {
     const chance = this.#chance.named(client);
     const wishers = new Map<string, Wisher>();
     const marks = new Marks(client, chance.happens(SESSIONS));
-    await this.#world.sleep(chance.between(200, 900));
+    await this.#cluster.sleep(chance.between(200, 900));
     let setbacks = 0;
     while (!this.#stopped) {
       if (marks.wantsSession) marks.session = await this.#openSession(client, chance);
@@ -98,39 +97,41 @@ export class Clients {
       const asked = { client, key, input, once: isRead ? undefined : marks.next() };
       const hasHeard = await this.#operate(asked, wishes, chance);
       setbacks = hasHeard ? 0 : setbacks + 1;
-      await this.#world.sleep(
-        hasHeard ? chance.between(0, this.#world.plan.thinking) : restAfter(setbacks),
+      await this.#cluster.sleep(
+        hasHeard ? chance.between(0, this.#cluster.plan.thinking) : restAfter(setbacks),
       );
     }
     this.#busy -= 1;
   }
 
-  /** Under a key of its own: a session that was opened and not heard of is nobody's. */
+  /** Returns the id of a new session, or undefined on failure. A session whose response was lost stays unused. */
   async #openSession(client: string, chance: Chance): Promise<number | undefined> {
-    const node = chance.pick(this.#world.nodes);
+    const node = chance.pick(this.#cluster.nodes);
     const reply = await this.command(node, { type: 'open_session', data: {}, actor: client });
     return reply?.status === 200 ? reply.members.index : undefined;
   }
 
-  /** @returns whether somebody answered */
+  /** Runs and records one operation. Returns whether it got a definite result. */
   async #operate(asked: Asked, wishes: Wisher, chance: Chance): Promise<boolean> {
     const { client, key, input, once } = asked;
     this.#called += 1;
     const id = this.#called;
-    const at = (): number => Math.round(this.#world.loop.now * 1000);
+    const at = (): number => Math.round(this.#cluster.loop.now * 1000);
     const operation: Operation = {
       id,
       client,
       key,
-      input: this.#world.plan.isTimeSure ? input : unsure(input),
+      input: this.#cluster.plan.isTimeSure ? input : unsure(input),
       calledAt: at(),
       answer: { kind: 'open' },
       once: once === undefined ? undefined : JSON.stringify(once),
     };
     this.#operations.set(id, operation);
     const meaning = await this.#asked(asked, chance);
-    this.#world.story.figures.count(`operation ${meaning.kind}`);
-    this.#world.note(() => `${client} ${key} ${JSON.stringify(input)}: ${JSON.stringify(meaning)}`);
+    this.#cluster.story.figures.count(`operation ${meaning.kind}`);
+    this.#cluster.note(
+      () => `${client} ${key} ${JSON.stringify(input)}: ${JSON.stringify(meaning)}`,
+    );
     if (meaning.kind === 'answer') {
       const { output } = meaning;
       this.#operations.set(id, { ...operation, answer: { kind: 'answered', at: at(), output } });
@@ -141,14 +142,14 @@ export class Clients {
     return meaning.kind === 'answer';
   }
 
-  /** Asks until there is an answer, or gives up. */
+  /** Sends the request until it gets a definite result or runs out of attempts. */
   async #asked(asked: Asked, chance: Chance): Promise<Meaning> {
     const question = questionOf(asked.key, asked.input);
     let isUnknown = false;
     let code = '';
     const attempts = 1 + chance.below(RETRIES_MAX + 1);
     for (let attempt = 1; attempt <= attempts; attempt += 1) {
-      const reply = await this.#sent(chance.pick(this.#world.nodes), (running, node) =>
+      const reply = await this.#sent(chance.pick(this.#cluster.nodes), (running, node) =>
         question.method === 'GET'
           ? read(running, question)
           : this.#propose(node, running, commandFor(asked, question)),
@@ -160,24 +161,24 @@ export class Clients {
       if (meaning.kind === 'answer') return meaning;
       ({ code } = meaning);
       isUnknown ||= meaning.kind === 'unknown';
-      await this.#world.sleep(restAfter(attempt));
+      await this.#cluster.sleep(restAfter(attempt));
     }
     const isOpen = isUnknown && question.method !== 'GET';
     return { kind: isOpen ? 'unknown' : 'nothing', code };
   }
 
-  /** @returns undefined where nothing was heard in time */
+  /** Sends one request. Returns undefined on a timeout. */
   #sent(
     node: SimulatedNode,
     serve: (running: Running, node: SimulatedNode) => Promise<Reply>,
   ): Promise<Reply | undefined> {
-    const { loop } = this.#world;
+    const { loop } = this.#cluster;
     const way = (): number => this.#chance.between(0.1, WAY_MS);
     return new Promise((resolve) => {
       loop.after(PATIENCE_MS, () => resolve(undefined));
       loop.after(way(), () => {
         const { running, life } = node;
-        // Nobody listens there: nothing has happened.
+        // The node is down, so the request has no effect.
         if (!node.isUp || running === undefined)
           return loop.after(way(), () => resolve(refusal('no-leader')));
         return life.run(() => {
@@ -196,7 +197,7 @@ export class Clients {
     const complete = { ...command, data };
     const answer: ProposalResponse = await main.propose(complete, rule.traffic);
     if (!node.isUp) return new Promise(() => undefined);
-    this.#world.answered(node, complete, answer);
+    this.#cluster.answered(node, complete, answer);
     const { kind, ...rest } = toWriteResult(answer);
     if (kind === 'written' && 'written' in rest)
       return { status: 200, members: rest.written as Members };
@@ -214,13 +215,13 @@ export class Clients {
     return wisher(key, {
       client,
       random: chance.unit,
-      leaseMs: this.#world.plan.leaseMs,
+      leaseMs: this.#cluster.plan.leaseMs,
       fresh: () => (this.#drawn += 1),
     });
   }
 }
 
-/** How a client marks what it may ask again: by keys, or by the numbers of a session. */
+/** Generates a client's deduplication keys: idempotency keys, or the sequence numbers of a session. */
 class Marks {
   readonly #client: string;
   readonly #bySession: boolean;
@@ -244,7 +245,7 @@ class Marks {
   }
 }
 
-/** As a model is told of it that may not rely on any lease. */
+/** Sets the lease to zero, so that the model allows it to expire at any time. */
 function unsure(input: unknown): unknown {
   return 'lease_ms' in (input as object) ? { ...(input as object), lease_ms: 0 } : input;
 }
@@ -258,7 +259,7 @@ function refusal(code: 'no-leader' | 'not-found'): Reply {
   return { status: found.status, members: found };
 }
 
-/** Which command a request becomes, by its method and path. */
+/** Translates an HTTP request into the command that its route would propose. */
 function commandFor({ client, once }: Asked, { method, path, headers, body }: Question): Command {
   const url = new URL(path, 'http://node');
   const [, , concept = '', id = '', verb] = url.pathname.split('/');

@@ -12,7 +12,7 @@ export interface Hop {
   readonly to: string;
   readonly network: number;
   readonly kind: 'udp' | 'tcp' | 'link';
-  /** It travels back on a connection that `to` has opened. */
+  /** Whether the packet travels back on a connection that `to` has opened. */
   readonly isReply?: boolean;
 }
 
@@ -27,7 +27,7 @@ interface Process {
   readonly life: Life;
 }
 
-/** TCP sends a lost segment again after so long: the first time-out of Linux for a new connection, and its least one later. */
+/** The delay before TCP resends a lost segment: Linux's initial timeout for `tcp`, and its minimum for `link`. */
 const RESEND_MS = { tcp: 1000, link: 200 };
 const CONNECTION = 'connection';
 
@@ -92,7 +92,7 @@ export class Datagrams {
     });
   }
 
-  /** A link from one process to another. If either dies, the other one hears nothing more. */
+  /** Opens a relay link between two processes. If one dies, the other is not notified. */
   link(from: Process, to: Process, accept: (link: RelayLink) => void): RelayLink {
     const there: Hop = { from: from.machine, to: to.machine, network: 0, kind: 'link' };
     const listeners = new Map<Process, Parameters<RelayLink['listen']>>();

@@ -1,17 +1,17 @@
 /**
- * The disk of a simulated machine: a store and files, in memory, that keep what they promise and nothing
- * else. It is the port of the log (`Store` and `Files`) that is simulated; everything above it is the real code.
+ * An in-memory disk that implements the log's `Store` and `Files`, with no more durability than they guarantee. All
+ * code above these interfaces is real.
  *
  * ```
  *               write                   sync
  *  process ───────────────▶ visible ───────────────▶ durable
  *                              │                        │
- *            killed: what was on its way is there, or not
- *            power cut:        └─ any part of it, in order, or nothing ─▶ that is what is left
+ *            killed: a pending write is applied or dropped
+ *            power cut:        └─ a random prefix of the unsynced writes survives
  * ```
  *
- * A batch is there as a whole or not at all; a file that was not synced may be cut off anywhere; a name
- * whose directory was not synced may be the old one. All waiting goes through the life of the process.
+ * Batches are atomic. A power cut may truncate the unsynced part of a file, and undo a rename whose directory was not
+ * synced. Completions are delivered through the `Life` of the process.
  */
 import { toLogError } from '../../../../src/log/format/log-error.ts';
 import type { Files, InPlaceFile, OpenFile } from '../../../../src/log/store/files.ts';
@@ -24,14 +24,14 @@ import { SortedBytes } from './sorted-bytes.ts';
 
 export type DiskState =
   | { readonly kind: 'sound'; readonly latency: Latency }
-  /** Writes begin, and none of them ends. */
+  /** No write to the store completes. */
   | { readonly kind: 'hung' }
-  /** There is no room: what is deleted makes some, everything else is answered with an error. */
+  /** Writes fail with ENOSPC, unless they only delete. */
   | { readonly kind: 'full'; readonly latency: Latency }
-  /** The next write is answered with an error. */
+  /** Writes to the store fail with `error`. */
   | { readonly kind: 'failing'; readonly error: string };
 
-/** Undefined: it is deleted. */
+/** An undefined value deletes the key. */
 type Change = readonly [key: string, value: Buffer | undefined];
 
 interface Writing {
@@ -42,7 +42,7 @@ interface Writing {
   readonly reject: (error: Error) => void;
 }
 
-/** What was there before a write, and when that was. */
+/** The time of a write, and the values that it replaced. */
 interface Before {
   readonly at: number;
   readonly pairs: readonly Change[];
@@ -53,10 +53,10 @@ interface Inode {
   synced: number;
 }
 
-/** Reads take so long: they come from memory, mostly. */
+/** The latency of a read, which is assumed to hit the cache. */
 const READ_MS = 0.02;
 const PAGE_PAIRS = 100;
-/** So many of the newest writes can be forgotten. */
+/** The most writes that `forget` can undo. */
 const FORGOTTEN_MAX = 40;
 const USUAL_SHARE = 0.1;
 const FULL = 'ENOSPC: no space left on device, write';
@@ -71,7 +71,7 @@ export class SimulatedDisk {
   #durable = new Map<string, Buffer>();
   /** The newest writes since the store was opened, oldest first. */
   #undo: Before[] = [];
-  /** Visible and not durable, in order. */
+  /** The batches that are visible but not yet durable, oldest first. */
   #unsynced: Change[][] = [];
   #writing: Writing[] = [];
   #busy = false;
@@ -89,7 +89,7 @@ export class SimulatedDisk {
     return this.#state.kind === 'failing';
   }
 
-  /** The share of it that is in use, as a node measures it. */
+  /** The used fraction of the disk, as the node's gauge reports it. */
   get share(): number {
     return this.#state.kind === 'full' ? 1 : USUAL_SHARE;
   }
@@ -99,7 +99,7 @@ export class SimulatedDisk {
     this.#begin();
   }
 
-  /** What is durable under a key; what a checker looks at. */
+  /** Returns the value of a key that is certain to survive a power cut. */
   durable(key: Buffer): Buffer | undefined {
     return this.#durable.get(text(key));
   }
@@ -110,18 +110,18 @@ export class SimulatedDisk {
     return key === undefined ? undefined : bytes(key);
   }
 
-  /** All visible keys that begin so. */
+  /** Returns the visible keys with the given prefix. */
   keysOf(prefix: string): readonly Buffer[] {
     return this.#visible.within(prefix, `${prefix}\u00ff`).map(bytes);
   }
 
-  /** The process that used it is gone: what was on its way is there, or not. */
+  /** Simulates a process crash: each pending write is applied or dropped at random. */
   killed(): void {
     for (const { changes } of this.#writing) if (this.#chance.happens(0.5)) this.#show(changes);
     this.#writing = [];
   }
 
-  /** The machine loses its power: of what was not synced there may be the older part. */
+  /** Simulates a power cut: only a random prefix of the unsynced writes survives. */
   powerCut(): void {
     this.killed();
     const kept = this.#chance.below(this.#unsynced.length + 1);
@@ -133,7 +133,7 @@ export class SimulatedDisk {
     this.#durableNames = new Map(this.#names);
   }
 
-  /** Somebody deletes the directory. */
+  /** Deletes all data. */
   wipe(): void {
     this.#visible = new SortedBytes();
     this.#durable = new Map();
@@ -143,7 +143,7 @@ export class SimulatedDisk {
     this.#durableNames = new Map();
   }
 
-  /** Flips a bit of the value of some key whose name begins so. @returns whether there is such a key */
+  /** Flips a bit in the value of a random key with the prefix. Returns false if no key matches. */
   flip(prefix: string): boolean {
     const keys = this.#visible.within(prefix, `${prefix}\u00ff`);
     if (keys.length === 0) return false;
@@ -155,7 +155,7 @@ export class SimulatedDisk {
     return true;
   }
 
-  /** Flips a bit of some file whose name ends so. @returns whether there is such a file */
+  /** Flips a bit in a random file whose name has the suffix. Returns false if no file matches. */
   flipInFile(ending: string): boolean {
     const files = [...this.#names].filter(
       ([name, inode]) => name.endsWith(ending) && inode.bytes.length > 0,
@@ -168,7 +168,7 @@ export class SimulatedDisk {
     return true;
   }
 
-  /** Loses the value of some key whose name begins so, as if the batch had never been written. */
+  /** Deletes a random key with the prefix. Returns false if no key matches. */
   lose(prefix: string): boolean {
     const keys = this.#visible.within(prefix, `${prefix}\u00ff`);
     if (keys.length === 0) return false;
@@ -179,8 +179,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * Loses some of the newest writes, synced or not, as if they had never been asked for: at least one that is older than
-   * `before`. @returns whether there is one that it can lose; to open a store leaves none
+   * Undoes the newest writes, synced or not, including at least one from before the time `before`. Returns false if
+   * there is no such write to undo. Opening the store clears the undo log.
    */
   forget(before: number): boolean {
     const known = this.#undo.findLastIndex(({ at }) => at < before);
@@ -192,7 +192,7 @@ export class SimulatedDisk {
     return true;
   }
 
-  /** The store, as a process sees it. To open it makes durable what is there: LevelDB writes it anew. */
+  /** Opens the store for a process. As in LevelDB, opening makes all visible data durable. */
   store(life: Life): Store {
     this.#sync();
     this.#undo = [];
@@ -220,7 +220,7 @@ export class SimulatedDisk {
           this.#visible.within(text(from), text(to)).map((key) => [key, undefined] as const),
           false,
         ).catch((error: unknown) => {
-          // As the real store names it. A failed write during recovery is no damage.
+          // Wrap the error as the real store does, so that recovery does not mistake it for damage.
           throw toLogError(error);
         }),
       reclaim: () => soon(() => undefined),
@@ -230,7 +230,7 @@ export class SimulatedDisk {
     };
   }
 
-  /** The files beside it, as a process sees them. */
+  /** Returns the file system for a process. */
   files(life: Life): Files {
     const soon = <Value>(act: () => Value): Promise<Value> =>
       new Promise((resolve, reject) => {
@@ -298,7 +298,7 @@ export class SimulatedDisk {
     });
   }
 
-  /** One write at a time, in the order in which they were asked for. */
+  /** Starts the next write. Writes run one at a time, in order. */
   #begin(): void {
     const [writing] = this.#writing;
     if (this.#busy || writing === undefined || this.#state.kind === 'hung') return;
@@ -306,7 +306,7 @@ export class SimulatedDisk {
     const { least, most } = 'latency' in this.#state ? this.#state.latency : { least: 1, most: 2 };
     this.#loop.after(this.#chance.between(least, most), () => {
       this.#busy = false;
-      // Killed meanwhile: it was taken or dropped then.
+      // If the process was killed meanwhile, `killed` has already applied or dropped the write.
       if (this.#writing[0] === writing) this.#end(writing);
       this.#begin();
     });
@@ -314,7 +314,7 @@ export class SimulatedDisk {
 
   #end(writing: Writing): void {
     const { changes, sync, life, resolve, reject } = writing;
-    // It hung meanwhile: nobody is told before it goes on.
+    // The disk has hung since the write began. The write stays queued until the disk recovers.
     if (this.#state.kind === 'hung') return;
     this.#writing.shift();
     if (this.#state.kind === 'failing') {

@@ -1,4 +1,4 @@
-/** What a disk holds durably of a group, read as recovery would read it: for checkers. */
+/** Reads a group's durable state from a simulated disk, as recovery would. */
 import { blockOf } from '../../../../src/log/store/block.ts';
 import { decodeFloor } from '../../../../src/log/store/floor.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
@@ -27,12 +27,12 @@ export function durableHardState(disk: SimulatedDisk, group: GroupId): HardState
   return value === undefined ? undefined : decodeHardState(hardState, value);
 }
 
-/** The groups a disk has a hard state of. */
+/** Returns the groups that have a hard state on the disk. */
 export function groupsOn(disk: SimulatedDisk): readonly GroupId[] {
   return disk.keysOf(KIND.hardState).map((key) => groupOfKey(key).group);
 }
 
-/** The entries that survive a power cut at this moment, below which nothing else does. */
+/** Returns the compaction floor and the last index of the durable log. */
 export function durableBounds(
   disk: SimulatedDisk,
   group: GroupId,

@@ -1,12 +1,14 @@
 /**
- * The etcd of a simulated world, the ways to it, and what goes wrong with both. Calls overtake each other. A call that
- * fails may have been applied, or may be applied long after its caller has given up.
+ * A simulated etcd with its connections and faults. Calls may be reordered. A failed call may have been applied, or may
+ * be applied long after its caller has given up.
  */
 import { MemoryEtcd, unavailable, type Way } from '../../memory-etcd.ts';
 import type { EtcdStore } from '../../../../src/protocols/etcd/etcd-store.ts';
+import type { PlanInCommon } from '../plan-in-common.ts';
 import type { Chance } from '../raft-core/chance.ts';
+import type { Story } from '../story.ts';
+import type { EventLoop } from './event-loop.ts';
 import type { Life } from './life.ts';
-import type { World } from './world.ts';
 
 export const ETCD_FAULTS = [
   'lost_answers',
@@ -22,22 +24,29 @@ export type EtcdFault = (typeof ETCD_FAULTS)[number];
 
 export const ETCD_SETTINGS = { prefix: '/quorate/', leaseMs: 3_000, quotaBytes: 1_000_000_000 };
 const DEADLINE_MS = 1_000;
-/** The share of the calls that a lossy way spoils. */
+/** The share of calls that `lost_answers` and `late_requests` affect. */
 const SPOILED = 0.25;
 
-type Host = Pick<World, 'loop' | 'story' | 'note' | 'plan' | 'chance'>;
+/** The parts of the cluster that the simulated etcd uses. */
+interface EtcdContext {
+  readonly loop: EventLoop;
+  readonly story: Story;
+  readonly plan: PlanInCommon;
+  readonly chance: Chance;
+  note(text: () => string): void;
+}
 
 export class SimulatedEtcd {
   readonly server: MemoryEtcd;
-  readonly #world: Host;
+  readonly #cluster: EtcdContext;
   readonly #chance: Chance;
   /** The faults in force, each with the node that it hits. */
   readonly #faults = new Set<{ readonly fault: EtcdFault; readonly node: string }>();
 
-  constructor(world: Host, faults: readonly EtcdFault[]) {
-    const { loop, plan } = world;
-    this.#world = world;
-    this.#chance = world.chance.named('etcd');
+  constructor(cluster: EtcdContext, faults: readonly EtcdFault[]) {
+    const { loop, plan } = cluster;
+    this.#cluster = cluster;
+    this.#chance = cluster.chance.named('etcd');
     this.server = new MemoryEtcd({ monotonic: () => loop.now });
     this.server.quotaBytes = ETCD_SETTINGS.quotaBytes;
     for (const fault of faults) {
@@ -51,7 +60,7 @@ export class SimulatedEtcd {
 
   connect(node: string, life: Life): EtcdStore {
     let lastNews = 0;
-    const { loop } = this.#world;
+    const { loop } = this.#cluster;
     const way: Way = {
       call: (run) => this.#call(node, life, run),
       notify: (task) => {
@@ -65,10 +74,10 @@ export class SimulatedEtcd {
   }
 
   afflict(fault: EtcdFault, node: string, lasts: number): void {
-    const { loop, story } = this.#world;
+    const { loop, story } = this.#cluster;
     const affliction = { fault, node };
     story.figures.count(`fault ${fault}`);
-    this.#world.note(() => `── ${fault} at ${node} for ${lasts} ms`);
+    this.#cluster.note(() => `── ${fault} at ${node} for ${lasts} ms`);
     this.#faults.add(affliction);
     const end = this.#begin[fault]?.();
     loop.after(lasts, () => {
@@ -77,7 +86,7 @@ export class SimulatedEtcd {
     });
   }
 
-  /** What a fault does to the server. Returns what ends it. */
+  /** Starts a fault on the server, and returns a function that ends it. */
   readonly #begin: { readonly [Fault in EtcdFault]?: () => () => void } = {
     etcd_down: () => {
       this.server.endWatches();
@@ -108,7 +117,7 @@ export class SimulatedEtcd {
 
   #spoils(fault: EtcdFault): boolean {
     const isSpoiled = this.#has(fault) && this.#chance.happens(SPOILED);
-    if (isSpoiled) this.#world.story.figures.count(`call with ${fault}`);
+    if (isSpoiled) this.#cluster.story.figures.count(`call with ${fault}`);
     return isSpoiled;
   }
 
@@ -124,7 +133,7 @@ export class SimulatedEtcd {
         );
       const answer = (): void => life.later(this.#delay(), settlement(run, resolve, reject));
       const [delay, arrive] = this.#fate(node, { giveUp, answer, run });
-      this.#world.loop.after(delay, arrive);
+      this.#cluster.loop.after(delay, arrive);
     });
   }
 
@@ -153,10 +162,10 @@ interface Call {
 }
 
 function ignore(): void {
-  // Nobody hears of the result.
+  // The caller has already given up.
 }
 
-/** Runs a call on the server now. Returns what tells the caller of its result. */
+/** Runs a call on the server now. Returns a function that delivers the result. */
 function settlement<Result>(
   run: () => Result,
   resolve: (result: Result) => void,

@@ -1,23 +1,22 @@
 /**
- * The event loop of a simulated world: one event after another in virtual time, and after each of them
- * everything that follows from it without waiting. What nodes do by promises runs to its end before the
- * next event begins, so their order is that of the events, and a seed always tells the same story.
+ * The event loop of a simulation. Events run in virtual time, and all promise jobs of one event finish before the next
+ * event starts, so a seed always gives the same run.
  *
  * ```
  *  event ─▶ its promises, and theirs, until none is left ─▶ next event
  * ```
  *
- * A callback of `process.nextTick` that is asked for by a promise job runs when no promise job is left: that
- * is the pause between events. Nothing in a simulated world may wait for the real one: no socket, no file, no timer.
+ * A `process.nextTick` callback that a promise job schedules runs once the microtask queue is empty, and starts the
+ * next event. Simulated code must never wait for a real socket, file or timer.
  */
 import { Scheduler } from '../raft-core/scheduler.ts';
 
-/** So many events, and the real event loop has its turn: for progress bars and interrupts. */
+/** The number of events between yields to the real event loop, which handles output and signals. */
 const EVENTS_AT_ONCE = 5_000;
 
 export class EventLoop {
   readonly scheduler = new Scheduler();
-  /** Events so far. */
+  /** The number of events that have run. */
   events = 0;
 
   get now(): number {

@@ -1,7 +1,6 @@
 /**
- * Somebody who follows the log of main over the stream, from its first entry, at one node after another, and says
- * what he is told; whether that is right, a law says (`laws/no-silent-gap.ts`). The subscription is the one of
- * the source; only the websocket is simulated. Now and then he is slow to read.
+ * A stream subscriber that follows `main` from its first entry, switches nodes, and sometimes reads slowly.
+ * `laws/no-silent-gap.ts` checks the messages. The subscription code is real; only the websocket is simulated.
  */
 import { WebSocket } from 'ws';
 import { Hub } from '../../../../src/api/stream/hub.ts';
@@ -11,13 +10,13 @@ import type { Chance } from '../raft-core/chance.ts';
 import type { Told } from './law.ts';
 import type { Life } from './life.ts';
 import { MAIN, type Running, type SimulatedNode } from './node.ts';
-import type { World } from './world.ts';
+import type { Cluster } from './cluster.ts';
 
 const LOOKS_EVERY_MS = 100;
-/** He goes elsewhere now and then, for no reason. */
+/** The probability, at each poll, of reconnecting to a random node. */
 const WANDERS = 0.05;
 const IS_SLOW = 0.2;
-/** Until a slow one takes a frame; meanwhile there is no room for another. */
+/** The time that a slow subscriber takes to read a frame. Its socket is full meanwhile. */
 const SLOW_MS = 400;
 const FULL = 1024 * 1024;
 const EVERYTHING = { text: '*', matches: undefined };
@@ -33,19 +32,19 @@ type Message =
   | { readonly kind: 'subscribed' | 'caught_up' | 'fell_behind' };
 
 export class Follower {
-  readonly #world: World;
+  readonly #cluster: Cluster;
   readonly #chance: Chance;
-  /** The last entry he has seen. */
+  /** The index of the last entry received. */
   cursor = 0;
   #at: Attached | undefined;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#chance = world.chance.named('follower');
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#chance = cluster.chance.named('follower');
     this.#look();
   }
 
-  /** The process he follows at hangs up, if it is this one. */
+  /** Ends the subscription if the given process serves it. */
   hangUp(life: Life): void {
     if (this.#at?.life !== life) return;
     this.#at.leave();
@@ -53,14 +52,14 @@ export class Follower {
   }
 
   #look(): void {
-    this.#world.loop.after(LOOKS_EVERY_MS, () => this.#look());
+    this.#cluster.loop.after(LOOKS_EVERY_MS, () => this.#look());
     const at = this.#at;
     if (at?.life.isOver === false && !this.#chance.happens(WANDERS)) return;
     at?.leave();
     this.#at = undefined;
-    const node = this.#chance.pick(this.#world.nodes);
+    const node = this.#chance.pick(this.#cluster.nodes);
     const { serving } = node;
-    // Where a node has not come to what he has seen, the stream lets him wait.
+    // Skip a node that is behind the cursor. The real stream would make the subscriber wait.
     if (serving !== undefined && serving.main.machine.position.index >= this.cursor)
       this.#attach(node, serving);
   }
@@ -83,13 +82,13 @@ export class Follower {
       after: this.cursor,
       filter: EVERYTHING,
       oldest: log.bounds(MAIN).first,
-      onEnd: (end) => this.#world.loop.after(delay, () => this.#ended(attached, end)),
+      onEnd: (end) => this.#cluster.loop.after(delay, () => this.#ended(attached, end)),
     });
     attached.leave = (): void => void subscription.stop();
     subscription.start();
   }
 
-  /** What is sent arrives in its order, a little later. */
+  /** Returns a socket that delivers frames in order, after `delay`. */
   #socket(attached: Attached, delay: number): Socket {
     let waiting = 0;
     return {
@@ -99,7 +98,7 @@ export class Follower {
       },
       send: (data, _how, sent) => {
         waiting += 1;
-        this.#world.loop.after(delay, () => {
+        this.#cluster.loop.after(delay, () => {
           waiting -= 1;
           if (this.#at === attached) this.#hear(JSON.parse(String(data)) as Message);
           attached.life.run(sent);
@@ -109,7 +108,7 @@ export class Follower {
   }
 
   #hear(message: Message): void {
-    const { laws, story } = this.#world;
+    const { laws, story } = this.#cluster;
     if (message.kind === 'progress') laws.tell('progressed', this.cursor, message.covered);
     if (message.kind === 'fell_behind') story.figures.count('followers that fell behind');
     if (message.kind !== 'entries') return;
@@ -123,8 +122,8 @@ export class Follower {
     attached.leave();
     this.#at = undefined;
     if (end.kind !== 'compacted') return;
-    this.#world.story.figures.count('followers told that it is compacted');
-    this.#world.laws.tell('compacted', this.cursor, end.oldest);
+    this.#cluster.story.figures.count('followers told that it is compacted');
+    this.#cluster.laws.tell('compacted', this.cursor, end.oldest);
     this.cursor = end.oldest - 1;
   }
 }

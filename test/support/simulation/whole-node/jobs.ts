@@ -1,27 +1,27 @@
-/** Groups besides main that are created, used and ended while things go wrong; at the end only sealed logs are left. */
+/** Creates, writes to and ends job groups during the fault phase. */
 import type { Command } from '../../../../src/log/format/command.ts';
 import { type GroupRow, GROUPS } from '../../../../src/projections/groups/group-table.ts';
 import { SEALED_LOGS, type SealedLogRow } from '../../../../src/projections/groups/sealed-logs.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { Running, SimulatedNode } from './node.ts';
-import type { World } from './world.ts';
+import type { Cluster } from './cluster.ts';
 
 const PATIENCE_MS = 2_500;
 const JOBS_AT_ONCE = 2;
 const WRITES = 6;
 
 export class Jobs {
-  readonly #world: World;
+  readonly #cluster: Cluster;
   readonly #chance: Chance;
   readonly #served = new Set<string>();
   readonly #asking = new Set<string>();
   #stopped = false;
   #made = 0;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#chance = world.chance.named('jobs');
-    if (!world.plan.jobs) return;
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+    this.#chance = cluster.chance.named('jobs');
+    if (!cluster.plan.jobs) return;
     for (let one = 0; one < JOBS_AT_ONCE; one += 1) void this.#live(`worker-${one}`);
   }
 
@@ -29,13 +29,13 @@ export class Jobs {
     this.#stopped = true;
   }
 
-  /** What is still wrong with the groups, once all should be well. */
+  /** Returns the recovery conditions that the job groups do not meet yet. */
   missing(): readonly string[] {
     const living = this.#living();
     const wanted = new Set(
       [...living, ...this.#sealed()].map(({ id, incarnation }) => `${id}@${incarnation}`),
     );
-    const left = this.#world.nodes.flatMap(({ id: node, running }) =>
+    const left = this.#cluster.nodes.flatMap(({ id: node, running }) =>
       (running?.log.groups() ?? [])
         .filter(({ id, incarnation }) => id !== 'main' && !wanted.has(`${id}@${incarnation}`))
         .map(({ id }) => `${node} still has ${id}`),
@@ -44,19 +44,22 @@ export class Jobs {
   }
 
   #sealed(): readonly SealedLogRow[] {
-    const main = this.#world.leader?.running?.main;
+    const main = this.#cluster.leader?.running?.main;
     return main === undefined ? [] : [...main.machine.tables.of(SEALED_LOGS).rows()];
   }
 
   #living(): readonly GroupRow[] {
-    const tables = this.#world.leader?.running?.main.machine.tables;
+    const tables = this.#cluster.leader?.running?.main.machine.tables;
     const rows = tables === undefined ? [] : [...tables.of(GROUPS).rows()];
     return rows.filter(({ state }) => state === 'founded');
   }
 
-  /** A group that lives answers whoever asks. Where members come and go, two of its three stores may be gone for good. */
+  /**
+   * Lists the live groups that have not served a new write. Skipped after membership changes, which may cost a group
+   * its quorum.
+   */
   #unserved(living: readonly GroupRow[]): readonly string[] {
-    const { plan } = this.#world;
+    const { plan } = this.#cluster;
     if (plan.happenings.some(({ fault }) => fault === 'membership')) return [];
     const unserved = living.filter(({ id }) => !this.#served.has(id));
     for (const { id } of unserved) if (!this.#asking.has(id)) void this.#serve(id);
@@ -72,7 +75,7 @@ export class Jobs {
   }
 
   async #live(worker: string): Promise<void> {
-    await this.#world.sleep(this.#chance.between(1_000, 3_000));
+    await this.#cluster.sleep(this.#chance.between(1_000, 3_000));
     while (!this.#stopped) {
       this.#made += 1;
       const job = `job/${this.#made}`;
@@ -80,27 +83,27 @@ export class Jobs {
       for (let write = 0; write < WRITES && !this.#stopped; write += 1) {
         const data = { name: `lock-${write % 3}`, owner: worker, ttl_seconds: 2 };
         await this.#ask(job, { type: 'acquire_lock', data, actor: worker });
-        await this.#world.sleep(this.#chance.between(20, 800));
+        await this.#cluster.sleep(this.#chance.between(20, 800));
       }
       if (this.#chance.happens(0.5))
         await this.#ask(job, { type: 'seal', data: {}, actor: worker });
       else await this.#insist({ type: 'destroy_group', data: { id: job }, actor: worker });
-      await this.#world.sleep(this.#chance.between(200, 2_000));
+      await this.#cluster.sleep(this.#chance.between(200, 2_000));
     }
   }
 
   async #insist(command: Command): Promise<void> {
     for (let attempt = 0; attempt < 5 && !this.#stopped; attempt += 1) {
       if (await this.#ask('main', command)) return;
-      await this.#world.sleep(300);
+      await this.#cluster.sleep(300);
     }
   }
 
-  /** @returns whether it was answered */
+  /** Proposes a command at a random node. Returns whether it was answered in time. */
   #ask(group: string, command: Command): Promise<boolean> {
-    const node = this.#chance.pick(this.#world.nodes);
+    const node = this.#chance.pick(this.#cluster.nodes);
     return new Promise((resolve) => {
-      this.#world.loop.after(PATIENCE_MS, () => resolve(false));
+      this.#cluster.loop.after(PATIENCE_MS, () => resolve(false));
       const { serving } = node;
       if (serving === undefined) return;
       node.life.run(() => {
@@ -122,9 +125,9 @@ export class Jobs {
     if (group === undefined || rule === undefined) return false;
     const data = rule.schema.parse(command.data);
     const answer = await group.propose({ ...command, data }, rule.traffic);
-    this.#world.story.figures.count(`${name === 'main' ? 'main' : 'job'} ${answer.kind}`);
-    this.#world.answered(node, command, answer, group.id);
-    this.#world.note(() => `${command.type} in ${name} at ${node.id}: ${JSON.stringify(answer)}`);
+    this.#cluster.story.figures.count(`${name === 'main' ? 'main' : 'job'} ${answer.kind}`);
+    this.#cluster.answered(node, command, answer, group.id);
+    this.#cluster.note(() => `${command.type} in ${name} at ${node.id}: ${JSON.stringify(answer)}`);
     return answer.kind === 'answered';
   }
 }

@@ -1,7 +1,4 @@
-/**
- * A law watches what happens in a simulated world of whole nodes and says when it was broken. Laws change
- * nothing; they see messages, disks, what is applied and what callers hear.
- */
+/** A law is an invariant of the simulation. It observes messages, disks, entries and responses, and changes nothing. */
 import type { EntryJson } from '../../../../src/api/wire/entry.ts';
 import type { Command, Entry } from '../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
@@ -16,13 +13,13 @@ import type { Chronicles } from './chronicle.ts';
 import type { Life } from './life.ts';
 import type { SimulatedNode } from './node.ts';
 
-/** What a law may look at besides the moment it is told of. */
+/** The cluster state that a law may read at any time. */
 export interface Observed {
   readonly nodes: readonly SimulatedNode[];
   readonly chronicles: Chronicles;
-  /** Everything clients asked, with what they heard. */
+  /** Returns the operations of all clients, with their results. */
   readonly history: () => readonly Operation[];
-  /** Stores whose disk was taken away: what they had promised is nobody's word any more. */
+  /** The ids of wiped or corrupted stores, which are exempt from durability checks. */
   readonly lostStores: ReadonlySet<string>;
   /** Undefined if the nodes run Raft. */
   readonly etcd?: MemoryEtcd | undefined;
@@ -38,7 +35,7 @@ export interface Told {
 export interface Applied {
   readonly index: number;
   readonly frame: Buffer;
-  /** Undefined where the node no longer has it in memory. */
+  /** Undefined if the outcome is no longer in the node's memory. */
   readonly outcome: Uint8Array | undefined;
 }
 
@@ -46,28 +43,27 @@ export interface Law {
   readonly name: string;
   opened?(node: SimulatedNode, group: Group): void;
   traced?(node: SimulatedNode, group: GroupId, trace: Trace): void;
-  /** At the moment the message leaves. */
   sent?(node: SimulatedNode, group: GroupId, message: Message): void;
-  /** A node has applied an entry. */
+  /** Called for each node that applies an entry. */
   applied?(node: SimulatedNode, group: Group, applied: Applied): void;
-  /** The first node has applied it: what it led to is decided. */
+  /** Called once per entry, when the first node applies it. */
   decided?(group: GroupId, entry: Entry, outcome: Outcome): void;
-  /** A node answers a command of a group. */
+  /** Called when a node responds to a proposal. */
   answered?(node: SimulatedNode, command: Command, answer: ProposalResponse, group: GroupId): void;
-  /** Somebody who follows main, and has seen it up to `cursor`, is told what comes next. */
+  /** Called when the subscriber, which has read up to `cursor`, receives entries. */
   followed?(cursor: number, told: Told): void;
-  /** The same is told how far he is. */
+  /** Called when the subscriber receives a progress message. */
   progressed?(cursor: number, covered: number): void;
-  /** The same is told that what comes next is compacted, up to before `oldest`. */
+  /** Called when the subscription ends because the entries before `oldest` are compacted. */
   compacted?(cursor: number, oldest: number): void;
-  /** The time to get well is over, or all is well: this is missing. */
+  /** Called at the end of the recovery phase, with the conditions that are still unmet. */
   recovered?(missing: readonly string[]): void;
-  /** A node was asked to stop and has done so; this life has ended. */
+  /** Called after a graceful stop. */
   stopped?(node: SimulatedNode, life: Life): void;
   stopFailed?(node: SimulatedNode, how: string): void;
-  /** The time to stop is over. */
+  /** Called when a graceful stop times out. */
   stopsNever?(node: SimulatedNode, askedAt: number): void;
-  /** All is well again, and quiet. */
+  /** Called after a successful recovery, for final checks. */
   ended?(): void;
 }
 

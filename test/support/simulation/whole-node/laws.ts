@@ -1,4 +1,4 @@
-/** All laws together: each moment is told to those that watch for it, and what they find broken is collected. */
+/** Dispatches each event to the laws that handle it, and collects their violations. */
 import { decodeEntry } from '../../../../src/log/format/command.ts';
 import type { Outcome } from '../../../../src/projections/state-machine/outcome.ts';
 import { unpack } from '../../../../src/log/format/message-pack.ts';
@@ -70,13 +70,13 @@ export class Laws {
     });
   }
 
-  /** Tells one moment to those that watch for it. */
+  /** Dispatches an event to the laws that handle it. */
   tell<M extends Moment>(moment: M, ...told: Parameters<NonNullable<Law[M]>>): void {
     for (const law of this.#watchers(moment))
       (law[moment] as ((...what: typeof told) => void) | undefined)?.(...told);
   }
 
-  /** What a node applied; the first to apply an index decides it. */
+  /** Dispatches `applied`. For the first node to apply an index, also records the entry and dispatches `decided`. */
   applied(node: SimulatedNode, group: Group, applied: Applied): void {
     this.tell('applied', node, group, applied);
     const chronicle = this.#observed.chronicles.of(group.id);

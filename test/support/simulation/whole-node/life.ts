@@ -1,30 +1,30 @@
 /**
- * One life of a process on a simulated machine: everything it ever waits for goes through here, so that it
- * can be killed between any two events, or stopped and continued.
+ * One run of a simulated process, from start to exit. All its timers and I/O completions pass through this class, so
+ * the process can be killed or paused between any two events.
  *
  * ```
- *            pause                    continue: what was due meanwhile, in its order
+ *            pause                    continue: queued tasks run in order
  *  running ─────────▶ stopped ───────────────────▶ running
- *     └───────────────── end ─────────────────────────▶ over: whatever it waits for never comes
+ *     └───────────────── end ─────────────────────────▶ over: all tasks are dropped
  * ```
  *
- * Its clocks run a little fast or slow, and its wall clock may be set; the monotonic one never jumps.
+ * Both clocks may drift. The wall clock may also jump, but the monotonic clock never does.
  */
 import type { Clock, Milliseconds } from '../../../../src/base/time.ts';
 import { TimerWheel } from '../../../../src/base/timer-wheel.ts';
 import type { EventLoop } from './event-loop.ts';
 
-/** What a machine's clocks are like. */
+/** The error of a machine's clocks. */
 export interface Oscillator {
-  /** Milliseconds by which its wall clock is wrong. */
+  /** The offset of the wall clock in milliseconds. */
   skew: number;
-  /** How fast its clocks run, about 1. */
+  /** The speed of the clocks relative to virtual time. */
   readonly rate: number;
 }
 
-/** When every simulated world begins, by a clock that is right. */
+/** The true wall-clock time at which every simulation starts. */
 const BEGINNING: Milliseconds = 1_700_000_000_000;
-/** A turn of a process takes a little time, and so do the turns it takes to come to an end. */
+/** The duration of an event-loop turn. It is not zero, so time advances while a process yields. */
 const TURN_MS = 0.01;
 
 export class Life implements Clock {
@@ -32,9 +32,9 @@ export class Life implements Clock {
   readonly #oscillator: Oscillator;
   #state: 'running' | 'stopped' | 'over' = 'running';
   #held: (() => void)[] = [];
-  /** Timers that wait: those a clean exit must have cancelled. */
+  /** The number of pending timers. It must be zero after a graceful stop. */
   timers = 0;
-  /** The clock of the process, as `real-clock.ts` makes it: all its timers share one. */
+  /** The clock of the process. As in `real-clock.ts`, all its timers share one underlying timer. */
   readonly clock: Clock = new TimerWheel(this);
 
   constructor(loop: EventLoop, oscillator: Oscillator) {
@@ -76,18 +76,18 @@ export class Life implements Clock {
     return end;
   }
 
-  /** Something reaches the process: now, when it is continued, or never. */
+  /** Runs a task in the process. A paused process queues the task, and an ended process drops it. */
   run(task: () => void): void {
     if (this.#state === 'running') task();
     if (this.#state === 'stopped') this.#held.push(task);
   }
 
-  /** The same, a while later, for what comes from outside: a disk, a network. */
+  /** Calls `run` after a delay. Meant for disk and network events, which do not count as timers. */
   later(delay: Milliseconds, task: () => void): void {
     this.#loop.after(delay, () => this.run(task));
   }
 
-  /** The next turn of the event loop of this process. */
+  /** Resolves in the next event-loop turn of this process. */
   readonly yieldTurn = (): Promise<void> =>
     new Promise((resolve) => {
       this.later(TURN_MS, resolve);
@@ -102,7 +102,7 @@ export class Life implements Clock {
     this.#state = 'running';
     const held = this.#held;
     this.#held = [];
-    // One after another, with the promises of each in between.
+    // Each task gets its own event, so its promise jobs finish before the next task.
     for (const task of held) this.later(0, task);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Membership in a simulated world: whole nodes that report, gossip and log what they find, and agents without a log. It is put
- * together as `src/node/services/fleet.ts` and `src/worker/heartbeat-loop.ts` do it.
+ * Adds heartbeats, gossip and worker agents to a simulated cluster. The wiring mirrors `src/node/services/fleet.ts` and
+ * `src/worker/heartbeat-loop.ts`.
  */
 import { withoutSuspicions } from '../../suspicions.ts';
 import assert from 'node:assert/strict';
@@ -53,7 +53,7 @@ export class WatchedWorld {
   readonly #mode: MembershipMode;
   readonly #datagrams: Datagrams;
   readonly #chance: Chance;
-  /** By index. */
+  /** The state changes of nodes, by log index. */
   readonly #changes = new Map<number, readonly string[]>();
 
   constructor(plan: Plan, mode: MembershipMode, seams: Pick<Seams, 'networks'> = {}) {
@@ -83,7 +83,7 @@ export class WatchedWorld {
     return [...this.#changes.values()].flat();
   }
 
-  /** The same without suspicions and their refutations. */
+  /** Like `events`, but without suspicions and their refutations. */
   get changes(): readonly string[] {
     return withoutSuspicions(this.events, (line) => {
       const [node_id = '', event = ''] = line.split(' ');
@@ -91,12 +91,12 @@ export class WatchedWorld {
     });
   }
 
-  /** In the leader's table. */
+  /** Returns a node's state in the leader's table. */
   stateOf(node_id: string): string | undefined {
     return this.world.leader?.running?.main.machine.tables.of(NODES).get(node_id)?.state;
   }
 
-  /** @param machine its place on the network; each process has one of its own */
+  /** Starts a worker agent. `machine` is its name on the network, which must be unique to the process. */
   startAgent(node_id: string, machine = node_id): Agent {
     const life = new Life(this.world.loop, { skew: 0, rate: 1 });
     const door = (): Side | undefined =>

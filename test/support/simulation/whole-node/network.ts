@@ -1,13 +1,9 @@
 /**
- * The network between simulated machines, behind the same port as the real one. Messages are lost, late,
- * repeated and overtaken; questions are answered once, late, or never; links can be cut one way.
+ * A simulated implementation of `Network`. Messages may be lost, delayed, duplicated and reordered. A request gets at
+ * most one response. Links can be cut in one direction.
  *
- * ```
- *        both are there, nothing cuts them                   cut for longer than anybody waits,
- *  down ───────────────────────────────────▶ up              or one of them is gone
- *    ▲                                        └───────────────────────────────────┐
- *    └────────────────── both are told, what was asked fails ◀────────────────────┘
- * ```
+ * Two running nodes connect when both directions are open. They disconnect some time after a cut or a crash: both get a
+ * `down` event, and their pending requests fail.
  */
 import {
   RequestTimeout,
@@ -29,7 +25,7 @@ interface Place {
   readonly events: NetworkEvents;
 }
 
-/** Something a process waits for from another. */
+/** A request or transfer that waits for its response. */
 interface Waiting {
   readonly way: string;
   readonly by: Life;
@@ -38,14 +34,14 @@ interface Waiting {
 
 export type Way = readonly [from: string, to: string];
 
-/** Who is gone mostly resets its connections; otherwise it takes the others a while to notice. */
+/** The probability that a peer notices a crash quickly, through a connection reset. */
 const TELLS_OF_DEATH = 0.7;
 
 export interface NetworkParts {
   readonly loop: EventLoop;
   readonly chance: Chance;
   readonly noise: Noise;
-  /** At the moment a message leaves. */
+  /** Called for every message, including those that are then lost. */
   readonly onSent: (from: string, to: string, message: Buffer) => void;
 }
 
@@ -58,7 +54,7 @@ export class SimulatedNetworks {
   readonly #parts: NetworkParts;
   readonly #places = new Map<string, Place>();
   readonly #up = new Set<string>();
-  /** How many faults cut a way at the moment. */
+  /** The number of active cuts on each link. */
   readonly #cuts = new Map<string, number>();
   readonly #newest = new Map<string, number>();
   readonly #waiting = new Set<Waiting>();
@@ -78,7 +74,7 @@ export class SimulatedNetworks {
     return new SimulatedNetwork(this, here);
   }
 
-  /** A process is gone. */
+  /** Removes a process from the network. Its peers notice after a random delay. */
   leave(life: Life): void {
     const gone = [...this.#places].find(([, place]) => place.life === life);
     if (gone === undefined) return;
@@ -97,7 +93,7 @@ export class SimulatedNetworks {
     }
   }
 
-  /** Cuts ways. @returns what mends them; a way may be cut more than once */
+  /** Cuts directed links, and returns a function that undoes the cut. Cuts may overlap. */
   cut(ways: readonly Way[]): () => void {
     const healed = this.#healed;
     for (const way of ways) this.#count(way, 1);
@@ -112,7 +108,7 @@ export class SimulatedNetworks {
     };
   }
 
-  /** Mends everything. */
+  /** Removes all cuts. */
   heal(): void {
     this.#healed += 1;
     this.#cuts.clear();
@@ -120,7 +116,7 @@ export class SimulatedNetworks {
     for (const from of ids) for (const to of ids) if (from < to) this.#dialSoon(from, to);
   }
 
-  /** Loses the connections of a node, which are made again at once. */
+  /** Drops the connections of a node, and reconnects them shortly afterwards. */
   reset(nodeId: string): void {
     for (const other of this.#places.keys()) {
       this.#lose(nodeId, other);
@@ -180,7 +176,7 @@ export class SimulatedNetworks {
     });
   }
 
-  /** A process this one has a link to. @throws LinkLost */
+  /** Returns the endpoint of `to`. @throws LinkLost if the nodes are not connected */
   place(from: string, to: string): Place {
     const place = this.#places.get(to);
     if (place === undefined || !this.#up.has(pairOf(from, to)))
@@ -188,7 +184,7 @@ export class SimulatedNetworks {
     return place;
   }
 
-  /** Whether what one sends arrives at the other at this moment. */
+  /** Reports whether the nodes are connected and the link is open in this direction. */
   reaches(from: string, to: string): boolean {
     return this.#up.has(pairOf(from, to)) && this.isOpen(from, to);
   }
@@ -198,14 +194,14 @@ export class SimulatedNetworks {
     return this.#parts.chance.between(least, most);
   }
 
-  /** Brings something to a process, unless the way is cut or the process another one then. */
+  /** Runs `deliver` after a network delay, unless the link is cut or the receiver has exited by then. */
   carry(from: string, to: string, life: Life, deliver: () => void): void {
     this.#parts.loop.after(this.delay(), () => {
       if (this.reaches(from, to) && this.#places.get(to)?.life === life) life.run(deliver);
     });
   }
 
-  /** Waits for what `begin` brings about, but not longer than the link lives. */
+  /** Starts a request with `begin`, and waits for the response. Rejects on a timeout or a lost connection. */
   #answer(
     { identity, life }: Place,
     to: string,
@@ -307,7 +303,7 @@ class SimulatedNetwork implements Network {
   }
 
   connect(): void {
-    // Everybody is connected to everybody.
+    // All nodes connect automatically.
   }
 
   send(to: string, message: Uint8Array): void {
@@ -315,7 +311,7 @@ class SimulatedNetwork implements Network {
   }
 
   flush(): void {
-    // What is sent leaves at once.
+    // Messages are not buffered.
   }
 
   ask(to: string, question: Uint8Array, within: number): Promise<Uint8Array> {
@@ -340,7 +336,7 @@ class SimulatedNetwork implements Network {
   }
 }
 
-/** What one process sends and another reads, chunk by chunk. */
+/** The chunks of a transfer, buffered between sender and receiver. */
 class Pipe {
   readonly #life: Life;
   readonly #chunks: Buffer[] = [];

@@ -1,13 +1,13 @@
 /**
- * A whole node on a simulated machine: log, engines, machines, groups, joining: the parts `node.ts` of the
- * source puts together, above a simulated disk, network and clock. What is left out is what faces people:
- * HTTP, the command line, the configuration.
+ * A node with the real log, engines, state machines and groups, on a simulated disk, network and clock. It has no HTTP
+ * server, command line or configuration loader.
  */
 import type { ConsensusConfig } from '../../../../src/config/consensus.ts';
 import { Log } from '../../../../src/log/log.ts';
 import type { GroupId } from '../../../../src/log/format/group.ts';
 import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Projection } from '../../../../src/projections/state-machine/projection.ts';
+import { rulesInForce } from '../../../../src/projections/state-machine/rules.ts';
 import { GROUP_PROJECTIONS } from '../../../../src/projections/registry.ts';
 import { Group } from '../../../../src/protocols/group/group.ts';
 import { NodeMemory } from '../../../../src/protocols/group/node-memory.ts';
@@ -44,13 +44,13 @@ const NO_SCAN = { torn: [], flaws: [], unread: 0 };
 export const SEALED_RETENTION_MS = 20_000;
 const TIMES: HostingTimes = { round: 200, rest: 2_000, sealTimeout: 3_000, led: 2_000 };
 
-/** What a test may put in the place of parts: how laws are shown to notice. */
+/** Hooks with which a test replaces parts of a node, for example to plant a bug. */
 export interface Seams {
   /** Replaces the network of the world. */
   readonly networks?: (parts: NetworkParts) => SimulatedNetworks;
   /** Replaces the source of the election timeouts. */
   readonly random?: () => number;
-  /** In front of the disk. */
+  /** Wraps the store. */
   readonly store?: (store: Store, disk: SimulatedDisk, life: Life) => Store;
   readonly projections?: (
     node: SimulatedNode,
@@ -58,27 +58,27 @@ export interface Seams {
   ) => readonly Projection[];
   /** The memory limit of each group, in bytes. Default: none. */
   readonly memoryLimit?: number;
-  /** What an engine is told of its bounds. */
+  /** Changes the bounds that the engine receives. */
   readonly bounds?: (bounds: Bounds) => Bounds;
-  /** What a node does when it is asked to stop. */
+  /** Wraps the graceful stop. */
   readonly stop?: (node: SimulatedNode, stop: () => Promise<void>) => Promise<void>;
-  /** In front of the engine: what it hands over goes through here. */
+  /** Wraps the sink to which the engine delivers committed entries. */
   readonly sink?: (node: SimulatedNode, sink: EngineSink) => EngineSink;
   /** Starts further parts of a node that has opened. */
   readonly started?: (node: SimulatedNode, exchange: Exchange) => void;
 }
 
-/** What a world wants to hear of its nodes. */
+/** Receives the events of a node. */
 export interface Watcher {
   opened(node: SimulatedNode, group: Group): void;
   traced(node: SimulatedNode, group: GroupId, trace: Trace): void;
-  /** After the machine of the group took them. */
+  /** Called after the group's state machine has applied the frames. */
   applied(node: SimulatedNode, group: Group, frames: readonly Buffer[]): void;
-  /** It has heard that it takes part no more, since the entry of this index. */
+  /** Called when the node learns that the entry at `index` removed it from the cluster. */
   removed(node: SimulatedNode, index: number): void;
-  /** The process ends by itself. */
+  /** Called on a fatal error. */
   failed(node: SimulatedNode, fault: Error): void;
-  /** Something went wrong that the node survived. */
+  /** Called on an error that the node survives. */
   complained(node: SimulatedNode, where: string, error: unknown): void;
 }
 
@@ -94,14 +94,14 @@ export interface NodeParts {
   readonly voters: readonly string[];
   readonly timing: Timing;
   readonly bounds: Bounds;
-  /** Returns the settings of one life. */
+  /** Returns the consensus settings for the node's nth start. */
   readonly consensus: (life: number) => Omit<ConsensusConfig, 'isChosen'>;
   readonly retention: Retention;
   readonly seams: Seams;
   readonly watcher: Watcher;
 }
 
-/** What a node that serves is made of. */
+/** The components of a running node. */
 export interface Running {
   readonly log: Log;
   readonly main: Group;
@@ -110,13 +110,13 @@ export interface Running {
   readonly groups: Groups;
   readonly joining: ClusterJoiner;
   readonly clocks: PeerClocks;
-  /** Whether it still takes part. */
+  /** Detects that the node was removed from the cluster. */
   readonly standing: RemovalCheck;
   readonly asking: Loop;
   readonly preference: LeaderPreference;
 }
 
-/** What every engine of a node is given. */
+/** The components that all engines of a node share. */
 interface Seat {
   readonly log: Log;
   readonly life: Life;
@@ -128,14 +128,14 @@ interface Seat {
 export class SimulatedNode {
   readonly parts: NodeParts;
   life: Life;
-  /** Undefined while it is down, or still opening. */
+  /** Undefined while the node is down or still starting. */
   running: Running | undefined;
-  /** So many lives it had. */
+  /** The number of times that the node was started. */
   lives = 0;
-  /** The store it has, once it has opened it. */
+  /** Empty until the node has opened its store. */
   storeId = '';
   isStopping = false;
-  /** The voters of a new cluster, as it is told at its start. */
+  /** The founding voters that the node is configured with at its next start. */
   voters: readonly string[];
   /** Replaces the plan's settings from the next start on. */
   consensus: Partial<ConsensusConfig> = {};
@@ -153,11 +153,16 @@ export class SimulatedNode {
     return this.parts.id;
   }
 
+  /** The rules version in force, or 1 while the node is down. */
+  get rulesVersion(): number {
+    return this.running === undefined ? 1 : rulesInForce(this.running.main.machine.tables);
+  }
+
   get isUp(): boolean {
     return !this.life.isOver;
   }
 
-  /** Serves, and nothing keeps it from answering. */
+  /** The node's components, or undefined if it is down, starting, paused or stopping. */
   get serving(): Running | undefined {
     return this.life.isRunning && !this.isStopping ? this.running : undefined;
   }
@@ -173,7 +178,7 @@ export class SimulatedNode {
     });
   }
 
-  /** The process is gone from one moment to the next; the machine goes on. */
+  /** Kills the process. Unlike in a power cut, unsynced data survives. */
   kill(): void {
     this.life.end();
     this.running = undefined;
@@ -186,7 +191,7 @@ export class SimulatedNode {
     this.parts.disk.powerCut();
   }
 
-  /** Stops as it does when it is asked to. Nothing may be left of it afterwards. */
+  /** Stops the node gracefully. */
   async stop(): Promise<void> {
     const stop = (): Promise<void> => this.#stop();
     await (this.parts.seams.stop?.(this, stop) ?? stop());
@@ -375,7 +380,7 @@ export class SimulatedNode {
     return group;
   }
 
-  /** The group, which is the sink of its engine; the world sees what it was given. */
+  /** Wraps a group as its engine's sink, and reports applied entries to the watcher. */
   #watched(group: Group): EngineSink {
     return {
       committed: (frames) => {
@@ -447,7 +452,7 @@ export class SimulatedNode {
   }
 }
 
-/** Written like a UUID. */
+/** Returns a seeded random id in the format of a UUID. */
 function drawnId(chance: Chance): string {
   const digits = (count: number): string =>
     Array.from({ length: count }, () => chance.below(16).toString(16)).join('');

@@ -1,8 +1,7 @@
 /**
- * A run of whole nodes as data, drawn from its seed before anything happens: how many nodes, how bad links,
- * disks and clocks are, and what goes wrong when. Being data, it can be printed, shrunk and run again.
- *
- * Each seed draws which kinds of faults take part at all (swarm testing, Groce et al. 2012).
+ * A plan describes a run of whole nodes: cluster size, link, disk and clock quality, and the fault schedule. It is
+ * plain data generated from the seed, so it can be printed, shrunk and replayed. Each seed enables a random subset of
+ * the fault kinds (swarm testing, Groce et al. 2012).
  */
 import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Bounds, Timing } from '../../../../src/protocols/raft/core/input.ts';
@@ -30,7 +29,7 @@ const CONDITIONS = [
   'small_bounds',
   'jobs',
 ] as const;
-/** What happens at a moment and lasts for a while. */
+/** Faults that have a start time and a duration. */
 export const TIMED = [
   'partition',
   'one_way',
@@ -63,21 +62,21 @@ export const FAULTS: readonly Fault[] = [...CONDITIONS, ...TIMED];
 
 export interface Plan extends PlanInCommon<TimedFault> {
   readonly objects: number;
-  /** How long clients think between two operations, at most. */
+  /** The longest pause of a client between two operations, in milliseconds. */
   readonly thinking: number;
   readonly leaseMs: number;
-  /** How far wall clocks are wrong, at most; 0: not at all, and they all run alike. */
+  /** The largest wall-clock offset in milliseconds. 0 also disables drift. */
   readonly skew: number;
   /**
-   * Clocks agree so well that a lease lasts as long as its holder was told. Where they do not, their median moves
-   * as voters come, go and hear of each other, and leases end early or late by as much; tokens still fence.
+   * Whether clocks agree well enough for the models to rely on lease lengths. Otherwise the median clock shifts as
+   * voters come and go, and leases may end early or late. Fencing is checked in both cases.
    */
   readonly isTimeSure: boolean;
   readonly disk: Latency;
   readonly retention: Retention;
   readonly timing: Timing;
   readonly bounds: Bounds;
-  /** Groups besides main come and go. */
+  /** Whether job groups are created and ended during the run. */
   readonly jobs: boolean;
   /** When the newest rules are put in force. 0: at once, as in a new cluster. Infinity: version 1 stays. */
   readonly upgradeAt: number;
@@ -98,14 +97,14 @@ const WIDE: Bounds = {
   promotion_lag: 256,
 };
 
-/** So often a fault kind takes part in a seed. */
+/** The probability that a seed enables a fault kind. */
 const TAKES_PART = 0.3;
 /** Events of one kind per simulated second. */
 const PER_SECOND = 0.12;
 export const SAFETY_MS = 20_000;
-/** What the models of leases allow for. */
+/** The largest skew at which the models rely on lease lengths. */
 const CLOCKS_AGREE_MS = 100;
-/** The first cluster is left in peace for a moment: a founding that fails is not much of a test. */
+/** No fault starts before this time, so that the cluster can be founded first. */
 const PEACE_MS = 600;
 
 export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
@@ -220,7 +219,7 @@ function drawHappenings(
   return happenings.sort((one, other) => one.at - other.at);
 }
 
-/** What a plan means, in words, for a story. */
+/** Formats a plan for a report. */
 export function told(plan: Plan): string {
   const { seed, voters, spares, milliseconds, noise, happenings } = plan;
   const links = `loss ${noise.loss.toFixed(2)}, repeated ${noise.duplication.toFixed(2)} (late ${noise.replay.toFixed(2)}), overtaking ${noise.reordering.toFixed(2)}, delay up to ${noise.delay.most.toFixed(0)} ms`;

@@ -1,7 +1,4 @@
-/**
- * Nodes with one promise taken away each, built from the seams of a simulated node: what the laws must notice.
- * Nothing of them is in the source.
- */
+/** Bugs that tests plant in simulated nodes, to prove that the laws detect them. */
 import { LOCKS } from '../../../../src/projections/locks/lock-table.ts';
 import type {
   CommandRule,
@@ -18,13 +15,13 @@ import { STUMBLE } from './stumbling.ts';
 export interface Planted {
   readonly name: string;
   readonly seams: Seams;
-  /** What no seam reaches. @returns the way back */
+  /** Patches code that has no seam. Returns a function that undoes the patch. */
   readonly plant?: () => () => void;
-  /** Laws of which one must be broken. */
+  /** Patterns for the names of laws. The bug must break a law that matches one of them. */
   readonly caught: readonly RegExp[];
 }
 
-/** A store whose batches are changed on their way. */
+/** Wraps a store so that every batch is written through `write`. */
 function through(store: Store, write: (batch: StoreBatch, sync: boolean) => Promise<void>): Store {
   return {
     ...store,
@@ -35,7 +32,7 @@ function through(store: Store, write: (batch: StoreBatch, sync: boolean) => Prom
   };
 }
 
-/** A projection with one command decided otherwise. */
+/** Returns the projections with the `decide` function of one command replaced. */
 export function deciding(
   projections: readonly Projection[],
   type: string,
@@ -91,7 +88,7 @@ export const PLANTED: readonly Planted[] = [
           const { name } = data as { readonly name: string };
           const row = ctx.tables.of(LOCKS).get(name);
           if (row === undefined) return rule.decide(ctx, data);
-          // As if its holder had asked.
+          // Decide as if the current holder had sent the command.
           return rule.decide(ctx, { ...(data as object), owner: row.owner });
         }),
     },

@@ -1,12 +1,12 @@
 /**
- * What is to be when faults end and a majority lives, and how long it takes (`laws/nothing-stuck.ts`): one leader, every node
- * a member that has applied the same and holds the whole log, unless it is told to trim it, a fresh write
- * answered through every node, groups that are over gone. Who was removed has heard of it, and joins anew.
+ * Ends the faults and waits for recovery, for `laws/nothing-stuck.ts`. There must be one leader, and ended groups must
+ * be gone. Every node must be a member, match the leader's state, serve a new write, and have the complete log unless
+ * retention trims it. Removed nodes must notice their removal, and are then wiped to join again.
  */
 import type { SimulatedNode } from './node.ts';
 import type { World } from './world.ts';
 
-/** Everything must be well after so long; the longest pause of a loop is the five seconds of a group to reopen. */
+/** The recovery deadline. It is far above the longest retry delay, the 5 s before a group reopens. */
 const BOUND_MS = 60_000;
 const LOOKS_EVERY_MS = 100;
 

@@ -1,4 +1,4 @@
-/** A plan run from beginning to end: safety while things go wrong, recovery, then a clean exit of every node. */
+/** Runs a plan: the fault phase, recovery, and a graceful stop of every node. */
 import type { Violation } from '../raft-core/laws.ts';
 import type { Figures } from '../story.ts';
 import { MAIN, type Seams, type SimulatedNode } from './node.ts';
@@ -8,13 +8,13 @@ import { told } from './told.ts';
 import { LINGERS_MS } from './trouble.ts';
 import { World } from './world.ts';
 
-/** A clean exit of all nodes together takes at most so long. */
+/** The deadline for all nodes to stop. */
 const EXIT_MS = 30_000;
 
 export interface Outcome {
   readonly violations: readonly Violation[];
   readonly events: number;
-  /** Equal for equal runs. */
+  /** A hash of the run's events. The same plan always gives the same hash. */
   readonly fingerprint: number;
   readonly lines: readonly string[];
   readonly figures: Figures;
@@ -37,7 +37,7 @@ export async function run(plan: Plan, seams: Seams = {}, recorded = false): Prom
   };
 }
 
-/** Every node stops: how, `laws/clean-exit.ts` judges. */
+/** Stops every node, and reports the results to `laws/clean-exit.ts`. */
 async function exit(world: World): Promise<void> {
   const { nodes, loop } = world;
   const running = new Set(nodes.map(({ id }) => id));

@@ -1,4 +1,4 @@
-/** Makes a failing plan of whole nodes small, as long as the same law stays broken (`../shrinking.ts`). */
+/** Shrinks a failing plan of the whole-node simulator. See `../shrinking.ts`. */
 import { shrinkPlan, type Shrunk, smallerInCommon } from '../shrinking.ts';
 import type { Seams } from './node.ts';
 import type { Plan } from './plan.ts';

@@ -1,4 +1,4 @@
-/** A map from keys to bytes whose keys can be asked for in their order. */
+/** A sorted map from string keys to bytes, with range queries. */
 export class SortedBytes {
   readonly #values: Map<string, Buffer>;
   readonly #keys: string[];
@@ -8,7 +8,7 @@ export class SortedBytes {
     this.#keys = [...values.keys()].sort();
   }
 
-  /** All of it, in no order. */
+  /** All pairs, unsorted. */
   get all(): ReadonlyMap<string, Buffer> {
     return this.#values;
   }
@@ -26,7 +26,7 @@ export class SortedBytes {
     if (this.#values.delete(key)) this.#keys.splice(this.#placeOf(key), 1);
   }
 
-  /** Both ends included. */
+  /** Returns the keys in [from, to], in order. */
   within(from: string, to: string): readonly string[] {
     const begin = this.#placeOf(from);
     let end = begin;
@@ -45,7 +45,7 @@ export class SortedBytes {
     return key !== undefined && key >= from ? key : undefined;
   }
 
-  /** Where the first key lies that is not before this one. */
+  /** Returns the position of the first key that is not less than `key`. */
   #placeOf(key: string): number {
     let [low, high] = [0, this.#keys.length];
     while (low < high) {

@@ -1,4 +1,4 @@
-/** Nodes in virtual time for tests that tell a story step by step. Nobody asks, and nothing goes wrong by itself. */
+/** A simulated cluster for scripted tests. It has no background clients and no scheduled faults. */
 import { expect } from 'vitest';
 import type { Command } from '../../../../src/log/format/command.ts';
 import type { ProposalResponse } from '../../../../src/protocols/group/proposal-response.ts';
@@ -48,7 +48,7 @@ export class Stage {
     await this.after(this.world.sleep(milliseconds));
   }
 
-  /** Returns the time that it took. */
+  /** Runs until `look` returns true, and returns the elapsed virtual time. */
   async until(what: string, look: () => boolean): Promise<number> {
     const { world } = this;
     const began = world.loop.now;
@@ -65,7 +65,7 @@ export class Stage {
     return done;
   }
 
-  /** Waits until these nodes know the same leader among them, and have applied the same. */
+  /** Waits until one of the nodes leads, and all report the same leader and digest. */
   untilAgreed(nodes = this.nodes): Promise<number> {
     const view = ({ serving }: SimulatedNode): string =>
       serving === undefined ? '' : `${serving.main.leader} ${serving.main.machine.digest()}`;

@@ -1,4 +1,4 @@
-/** The tables of a machine as one text: the roots a snapshot of them would have. */
+/** Summarises a state machine's tables as a comparable string: the root hashes of its snapshot. */
 import type { StateMachine } from '../../../../src/projections/state-machine/state-machine.ts';
 import { cutSnapshot, encodeSnapshot } from '../../../../src/projections/state-machine/snapshot.ts';
 

@@ -1,4 +1,4 @@
-/** The story of a run of whole nodes: bytes that were sent, applied or answered are a part of it. */
+/** The trace of a whole-node simulation. Messages, applied entries and answered commands are hashed into the fingerprint. */
 import { checksum } from '../../../../src/log/format/checksum.ts';
 import { Story } from '../story.ts';
 

@@ -1,4 +1,4 @@
-/** What was thrown, with where it came from. */
+/** Returns the stack trace of an error, or its text if it has none. */
 export function told(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

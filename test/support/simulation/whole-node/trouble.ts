@@ -1,7 +1,6 @@
 /**
- * What goes wrong, one small rule per kind of fault. Nothing here breaks what a cluster is promised: disks
- * keep what they said they keep, and never so many are lost that no majority is left of those who voted, nor
- * that nobody is left who holds the whole log.
+ * Injects the faults of a plan. A disk is wiped or corrupted only if a majority of the voters keeps its data and, under
+ * full retention, another node still has the complete log.
  */
 import { KIND } from '../../../../src/log/store/keys.ts';
 import type { Members } from '../../../../src/log/format/members.ts';
@@ -13,7 +12,9 @@ import { MAIN, type SimulatedNode } from './node.ts';
 import type { Happening } from '../plan-in-common.ts';
 import type { TimedFault } from './plan.ts';
 import { told } from './told.ts';
-import type { World } from './world.ts';
+import type { Administrator } from './administrator.ts';
+import type { Follower } from './follower.ts';
+import type { Cluster } from './cluster.ts';
 
 interface Affliction {
   readonly target: SimulatedNode;
@@ -26,22 +27,24 @@ const ERRORS = ['EIO: i/o error, write', 'ENOSPC: no space left on device, write
 const SLOW_FLUSHES_MS = [30, 240, 700, 2_000];
 /** A disk stays slow for enough flushes to hold an election and commit an entry. */
 const SLOW_FLUSHES_MIN = 4;
-/** How long a clean stop may take; a hung disk of five seconds is in it. */
+/** The deadline of a graceful stop. It allows for a disk that hangs for 5 s. */
 const STOP_MS_MAX = 60_000;
-/** A request that was under way may look once more before it ends. */
+/** The grace period after a stop, in which a pending request may still run a timer. */
 export const LINGERS_MS = 50;
-/** Every so often a supervisor starts what has ended. */
+/** The delay before the simulated supervisor restarts a process. */
 const RESTART_MS = 300;
-/** A write that failed for want of room may be heard of so much later. */
+/** How long after a disk has space again its node may still fail with ENOSPC. */
 const FULL_LINGERS_MS = 10_000;
 const CLOCK_STEPS = [-3_600_000, -20_000, -500, 500, 20_000, 3_600_000];
-/** What was on the disk for so long is witnessed beside the store. */
+/** A write of this age is also recorded outside the store, so the node can detect its loss. */
 const WITNESSED_MS = 100;
-/** What a bit is flipped in, or a value lost from. */
+/** The key prefixes that `rotten_disk` corrupts. */
 const ROT = ['e/', 'h/', 'b/', 'f/'];
 
 export class Trouble {
-  readonly #world: World;
+  readonly #cluster: Cluster;
+  readonly #administrator: Administrator;
+  readonly #follower: Follower;
   readonly #afflictions: { readonly [F in TimedFault]: (affliction: Affliction) => void } = {
     partition: (affliction) => this.#cutFor(affliction, this.#sides(affliction)),
     one_way: (affliction) => this.#cutFor(affliction, this.#oneWay(affliction)),
@@ -50,7 +53,7 @@ export class Trouble {
     crash: ({ target, lasts }) => this.#down(target, lasts, () => target.kill()),
     power_cut: ({ target, lasts }) => this.#down(target, lasts, () => target.powerCut()),
     blackout: ({ lasts, chance }) => {
-      for (const node of this.#world.nodes)
+      for (const node of this.#cluster.nodes)
         this.#down(node, lasts + chance.below(400), () => node.powerCut());
     },
     restart: ({ target, lasts }) => this.#restart(target, lasts),
@@ -59,7 +62,7 @@ export class Trouble {
       const most = chance.pick(SLOW_FLUSHES_MS);
       const latency = { least: most * chance.pick([1 / 3, 1]), most };
       // Nodes may share their storage, and then no fast node can take over.
-      for (const node of chance.happens(0.3) ? this.#world.nodes : [target]) {
+      for (const node of chance.happens(0.3) ? this.#cluster.nodes : [target]) {
         node.parts.disk.become({ kind: 'sound', latency });
         this.#healDisk(node, lasts + most * SLOW_FLUSHES_MIN);
       }
@@ -75,8 +78,8 @@ export class Trouble {
       this.#healDisk(target, lasts);
     },
     full_disk: ({ target, lasts }) => {
-      target.parts.disk.become({ kind: 'full', latency: this.#world.plan.disk });
-      // It ends when it cannot write, is started again and ends again, until there is room.
+      target.parts.disk.become({ kind: 'full', latency: this.#cluster.plan.disk });
+      // The node may crash and restart repeatedly until the disk has space.
       this.#excuseFor(target, lasts + FULL_LINGERS_MS);
       this.#healDisk(target, lasts);
     },
@@ -99,33 +102,34 @@ export class Trouble {
       const { oscillator } = target.parts;
       const step = chance.pick(CLOCK_STEPS);
       oscillator.skew += step;
-      this.#world.loop.after(lasts, () => {
+      this.#cluster.loop.after(lasts, () => {
         oscillator.skew -= step;
       });
     },
     transfer: ({ target, chance }) => this.#transfer(target, chance),
-    reset: ({ target }) => this.#world.networks.reset(target.id),
+    reset: ({ target }) => this.#cluster.networks.reset(target.id),
     snapshot: ({ target }) => this.#snapshot(target),
-    membership: ({ chance }) => this.#world.administrator.wish(chance.below(2 ** 31)),
+    membership: ({ chance }) => this.#administrator.wish(chance.below(2 ** 31)),
   };
-  /** Nodes whose process may end by itself. */
+  /** Nodes that are allowed to fail, because a disk fault was injected. */
   readonly #excused = new Set<SimulatedNode>();
-  readonly #rotten = new Set<SimulatedNode>();
-  /** Until when the end of a process may come of a disk that had no room. */
+  /** The time until which a full disk explains a node's failure. */
   readonly #fullUntil = new Map<SimulatedNode, number>();
   readonly #clocks: readonly number[];
   #over = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#clocks = world.nodes.map(({ parts }) => parts.oscillator.skew);
-    for (const happening of world.plan.happenings)
-      world.loop.after(happening.at, () => this.#happen(happening));
+  constructor(cluster: Cluster, administrator: Administrator, follower: Follower) {
+    this.#cluster = cluster;
+    this.#administrator = administrator;
+    this.#follower = follower;
+    this.#clocks = cluster.nodes.map(({ parts }) => parts.oscillator.skew);
+    for (const happening of cluster.plan.happenings)
+      cluster.loop.after(happening.at, () => this.#happen(happening));
   }
 
-  /** Nothing goes wrong from here on, and who is down comes back. */
+  /** Ends all faults, and restarts the nodes that are down. */
   end(): void {
-    const { networks, nodes, plan } = this.#world;
+    const { networks, nodes, plan } = this.#cluster;
     this.#over = true;
     networks.heal();
     networks.noise = QUIET;
@@ -137,59 +141,53 @@ export class Trouble {
     }
   }
 
-  /** Whether the end of a process is what its machine deserves. */
+  /** Reports whether an injected fault explains a node's fatal error. */
   excuses(node: SimulatedNode, isDamage: boolean): boolean {
-    if (isDamage) return this.#rotten.has(node);
+    if (isDamage) return this.#cluster.corrupted.has(node);
     return this.#excused.has(node) || this.#wasFull(node);
   }
 
   #wasFull(node: SimulatedNode): boolean {
-    return this.#world.loop.now < (this.#fullUntil.get(node) ?? 0);
+    return this.#cluster.loop.now < (this.#fullUntil.get(node) ?? 0);
   }
 
   #excuseFor(target: SimulatedNode, lasts: number): void {
-    const until = Math.max(this.#fullUntil.get(target) ?? 0, this.#world.loop.now + lasts);
+    const until = Math.max(this.#fullUntil.get(target) ?? 0, this.#cluster.loop.now + lasts);
     this.#fullUntil.set(target, until);
   }
 
-  /** A process has ended by itself: somebody looks after it. A damaged disk is emptied, as the log says. */
+  /** Restarts a node after a fatal error. Wipes a damaged disk first, as an operator would. */
   ended(node: SimulatedNode, isDamage: boolean): void {
     node.kill();
     if (isDamage) this.#wipe(node);
     this.#comeBack(node, RESTART_MS);
   }
 
-  /** Whether one of these has lost its disk, or is about to. */
-  hasLost(members: Members['voters']): boolean {
-    const { lostStores } = this.#world;
-    return this.#rotten.size > 0 || members.some(({ store }) => lostStores.has(store));
-  }
-
   #happen({ fault, target, lasts, draw }: Happening<TimedFault>): void {
     if (this.#over) return;
-    const { nodes, leader, story } = this.#world;
+    const { nodes, leader, story } = this.#cluster;
     const node = target === 'leader' ? leader : nodes[target % nodes.length];
     if (node === undefined) return;
     story.figures.count(`fault ${fault}`);
-    this.#world.note(() => `── ${fault} at ${node.id} for ${lasts} ms`);
+    this.#cluster.note(() => `── ${fault} at ${node.id} for ${lasts} ms`);
     this.#afflictions[fault]({ target: node, lasts, chance: new Chance(draw) });
   }
 
   #cutFor({ lasts }: Pick<Affliction, 'lasts'>, ways: readonly Way[]): void {
     if (this.#over) return;
-    this.#world.note(() => `cut: ${ways.map(([from, to]) => `${from}>${to}`).join(' ')}`);
-    const mend = this.#world.networks.cut(ways);
-    this.#world.loop.after(lasts, () => {
-      this.#world.note(() => 'mended');
+    this.#cluster.note(() => `cut: ${ways.map(([from, to]) => `${from}>${to}`).join(' ')}`);
+    const mend = this.#cluster.networks.cut(ways);
+    this.#cluster.loop.after(lasts, () => {
+      this.#cluster.note(() => 'mended');
       mend();
     });
   }
 
-  /** The target alone, or two sides drawn by chance. */
+  /** Returns the links to cut in order to isolate the target, or to split the nodes at random. */
   #sides({ target, chance }: Affliction): readonly Way[] {
     const alone = chance.happens(0.5);
     const side = new Set(
-      this.#world.nodes
+      this.#cluster.nodes
         .filter((node) => (alone ? node === target : chance.happens(0.5)))
         .map(({ id }) => id),
     );
@@ -202,10 +200,10 @@ export class Trouble {
     return this.#ways().filter((way) => way[end] === target.id && chance.happens(share));
   }
 
-  /** Two sides that only the target can reach both. */
+  /** Returns the links to cut so that only the target connects two random sides. */
   #aroundBridge({ target: { id }, chance }: Affliction): readonly Way[] {
     const side = new Set(
-      this.#world.nodes.filter(() => chance.happens(0.5)).map((node) => node.id),
+      this.#cluster.nodes.filter(() => chance.happens(0.5)).map((node) => node.id),
     );
     return this.#ways().filter(
       ([from, to]) => from !== id && to !== id && side.has(from) !== side.has(to),
@@ -216,12 +214,12 @@ export class Trouble {
     const ways = this.#ways().filter((way) => way.includes(target.id) && chance.happens(0.6));
     for (let begin = 0; begin < lasts; begin += chance.whole(100, 500)) {
       const short = chance.whole(20, 300);
-      this.#world.loop.after(begin, () => this.#cutFor({ lasts: short }, ways));
+      this.#cluster.loop.after(begin, () => this.#cutFor({ lasts: short }, ways));
     }
   }
 
   #ways(): readonly Way[] {
-    const ids = this.#world.nodes.map(({ id }) => id);
+    const ids = this.#cluster.nodes.map(({ id }) => id);
     return ids.flatMap((from) => ids.filter((to) => to !== from).map((to): Way => [from, to]));
   }
 
@@ -234,10 +232,10 @@ export class Trouble {
 
   #comeBack(target: SimulatedNode, after: number): void {
     const { lives } = target;
-    this.#world.loop.after(Math.max(1, after), () => {
+    this.#cluster.loop.after(Math.max(1, after), () => {
       if (target.isUp || target.lives !== lives) return;
       const { disk } = target.parts;
-      // A supervisor goes on trying; a disk that fails lets nothing start.
+      // A node cannot start on a failing disk, so try again later.
       if (disk.isFailing) return this.#comeBack(target, RESTART_MS);
       this.#excused.delete(target);
       target.start();
@@ -247,13 +245,14 @@ export class Trouble {
   #restart(target: SimulatedNode, lasts: number): void {
     const { life, running } = target;
     if (running === undefined || target.isStopping || !life.isRunning) return;
-    const began = this.#world.loop.now;
-    this.#world.loop.after(STOP_MS_MAX, () => {
-      if (target.life === life && !life.isOver) this.#world.laws.tell('stopsNever', target, began);
+    const began = this.#cluster.loop.now;
+    this.#cluster.loop.after(STOP_MS_MAX, () => {
+      if (target.life === life && !life.isOver)
+        this.#cluster.laws.tell('stopsNever', target, began);
     });
     life.run(() => {
       // A node that stops ends its streams before anything else.
-      this.#world.follower.hangUp(life);
+      this.#follower.hangUp(life);
       target.stop().then(
         () => this.#stopped(target, lasts),
         (error: unknown) => this.#stopFailed(target, error),
@@ -263,49 +262,49 @@ export class Trouble {
 
   #stopped(target: SimulatedNode, lasts: number): void {
     const { life } = target;
-    this.#world.note(() => `${target.id} has stopped`);
-    this.#world.loop.after(LINGERS_MS, () => {
+    this.#cluster.note(() => `${target.id} has stopped`);
+    this.#cluster.loop.after(LINGERS_MS, () => {
       if (target.life !== life || life.isOver) return;
-      this.#world.laws.tell('stopped', target, life);
+      this.#cluster.laws.tell('stopped', target, life);
       target.kill();
       this.#comeBack(target, lasts);
     });
   }
 
   #stopFailed(target: SimulatedNode, error: unknown): void {
-    // Its disk failed while it stopped: the process ends all the same.
+    // An injected disk fault may make the stop fail. The process exits anyway.
     if (this.excuses(target, false)) this.ended(target, false);
-    else this.#world.laws.tell('stopFailed', target, told(error));
+    else this.#cluster.laws.tell('stopFailed', target, told(error));
   }
 
   #pause(target: SimulatedNode, lasts: number): void {
     const { life } = target;
     life.pause();
-    this.#world.loop.after(lasts, () => life.continue());
+    this.#cluster.loop.after(lasts, () => life.continue());
   }
 
   #healDisk({ parts }: SimulatedNode, lasts: number): void {
-    this.#world.loop.after(lasts, () =>
-      parts.disk.become({ kind: 'sound', latency: this.#world.plan.disk }),
+    this.#cluster.loop.after(lasts, () =>
+      parts.disk.become({ kind: 'sound', latency: this.#cluster.plan.disk }),
     );
   }
 
-  /** Who was removed is to take part again: it begins anew, and joins, as the manual says. */
+  /** Wipes a removed node, and restarts it so that it joins as a new member. */
   admitAgain(target: SimulatedNode): void {
     target.kill();
     this.#wipe(target);
-    target.voters = this.#world.nodes.map(({ id }) => id).filter((id) => id !== target.id);
+    target.voters = this.#cluster.nodes.map(({ id }) => id).filter((id) => id !== target.id);
     this.#comeBack(target, RESTART_MS);
   }
 
   #wipe(target: SimulatedNode): void {
-    this.#world.story.figures.count('disk lost');
-    this.#world.lostStores.add(target.storeId);
-    this.#rotten.delete(target);
+    this.#cluster.story.figures.count('disk lost');
+    this.#cluster.lostStores.add(target.storeId);
+    this.#cluster.corrupted.delete(target);
     target.parts.disk.wipe();
-    // Who began alone would begin alone again: whoever starts it now names the others, as the manual says.
+    // A sole founder would found a second cluster, so configure it with the other nodes too.
     const beganAlone = target.voters.length === 1 && target.voters.includes(target.id);
-    if (beganAlone) target.voters = this.#world.nodes.map(({ id }) => id);
+    if (beganAlone) target.voters = this.#cluster.nodes.map(({ id }) => id);
   }
 
   #rot(target: SimulatedNode, chance: Chance): void {
@@ -316,43 +315,43 @@ export class Trouble {
     this.#distrust(target);
   }
 
-  /** The newest of what the disk had confirmed is gone without a trace in the store. */
+  /** Silently drops the newest confirmed writes. */
   #forget(target: SimulatedNode): void {
-    if (!target.parts.disk.forget(this.#world.loop.now - WITNESSED_MS)) return;
-    this.#world.story.figures.count('newest forgotten');
+    if (!target.parts.disk.forget(this.#cluster.loop.now - WITNESSED_MS)) return;
+    this.#cluster.story.figures.count('newest forgotten');
     this.#distrust(target);
   }
 
-  /** Whether or not it is noticed, this store's word is no longer worth anything. */
+  /** Marks the store as lost, whether or not the node detects the damage. */
   #distrust(target: SimulatedNode): void {
-    this.#world.lostStores.add(target.storeId);
-    this.#rotten.add(target);
+    this.#cluster.lostStores.add(target.storeId);
+    this.#cluster.corrupted.add(target);
     this.#excused.add(target);
   }
 
-  /** What the log says as well: a snapshot, or a page of outcomes. Its loss costs nothing that it reaches down to. */
+  /** Corrupts data that can be rebuilt from the log: a snapshot or a page of outcomes. */
   #rotDerived(target: SimulatedNode, chance: Chance): void {
     const { disk } = target.parts;
     if (chance.happens(0.5)) this.#rotSnapshot(target);
     else if (chance.happens(0.6) ? disk.flip(KIND.page) : disk.lose(KIND.page))
-      this.#world.story.figures.count('outcomes rotten');
+      this.#cluster.story.figures.count('outcomes rotten');
   }
 
-  /** Where the log begins above it, or may come to, nothing can take its place, and the store goes with it. */
+  /** Corrupts a snapshot. A log that is or may be trimmed cannot rebuild it, so the store then counts as lost. */
   #rotSnapshot(target: SimulatedNode): void {
     const { disk } = target.parts;
     const floors = groupsOn(disk).map((group) => durableBounds(disk, group).floor);
-    const isTrimmed = this.#world.plan.retention.kind !== 'all';
+    const isTrimmed = this.#cluster.plan.retention.kind !== 'all';
     const isNeeded = isTrimmed || floors.some((floor) => floor > 0);
     if (isNeeded && !this.#maySpare(target)) return;
     if (!disk.flipInFile('.snapshot')) return;
-    this.#world.story.figures.count('snapshot rotten');
+    this.#cluster.story.figures.count('snapshot rotten');
     if (isNeeded) this.#distrust(target);
   }
 
-  /** Whether what other disks begin above is still on one of them, as a whole, without this store. */
+  /** Reports whether another intact store has all the entries that the remaining stores have compacted. */
   #sparesHistory(target: SimulatedNode): boolean {
-    const { nodes, lostStores, plan } = this.#world;
+    const { nodes, lostStores, plan } = this.#cluster;
     if (plan.retention.kind !== 'all') return true;
     const bounds = nodes
       .filter((node) => node !== target && !lostStores.has(node.storeId))
@@ -361,12 +360,12 @@ export class Trouble {
     return bounds.some(({ floor, last }) => floor === 0 && last >= most);
   }
 
-  /** Whether every group of members that any disk holds keeps a majority without this store. */
+  /** Reports whether every configuration on any disk keeps a majority without the target's store. */
   #maySpare(target: SimulatedNode): boolean {
-    const { nodes, administrator, plan } = this.#world;
-    if (administrator.isWaiting || !this.#sparesHistory(target)) return false;
-    // A group besides main is given a lost voter back by and by; it has no other to spare meanwhile.
-    if (plan.jobs && this.#world.lostStores.size > 0) return false;
+    const { nodes, plan } = this.#cluster;
+    if (this.#administrator.isWaiting || !this.#sparesHistory(target)) return false;
+    // Job groups replace a lost voter slowly, and cannot survive a second loss meanwhile.
+    if (plan.jobs && this.#cluster.lostStores.size > 0) return false;
     return nodes.every(({ parts: { disk } }) => {
       const hasBegun = durableHardState(disk, MAIN) !== undefined;
       return (
@@ -379,7 +378,7 @@ export class Trouble {
   }
 
   #survives({ voters, outgoing }: Members, target: SimulatedNode): boolean {
-    const { nodes, lostStores } = this.#world;
+    const { nodes, lostStores } = this.#cluster;
     return [voters, outgoing].every((members) => {
       const left = members.filter(
         ({ store }) =>
@@ -390,7 +389,7 @@ export class Trouble {
   }
 
   #transfer(target: SimulatedNode, chance: Chance): void {
-    const { leader, nodes } = this.#world;
+    const { leader, nodes } = this.#cluster;
     const asked = chance.happens(0.8) ? (leader ?? target) : target;
     const serving = asked.serving;
     if (serving === undefined) return;
@@ -398,7 +397,7 @@ export class Trouble {
     asked.life.run(() => {
       void serving.main
         .transfer(to)
-        .then(({ kind }) => this.#world.story.figures.count(`transfer ${kind}`));
+        .then(({ kind }) => this.#cluster.story.figures.count(`transfer ${kind}`));
     });
   }
 
@@ -407,8 +406,8 @@ export class Trouble {
     if (serving === undefined) return;
     target.life.run(() => {
       serving.main.snapshots.take().then(
-        () => this.#world.story.figures.count('snapshot taken'),
-        () => this.#world.story.figures.count('snapshot given up'),
+        () => this.#cluster.story.figures.count('snapshot taken'),
+        () => this.#cluster.story.figures.count('snapshot given up'),
       );
     });
   }

@@ -1,23 +1,25 @@
 /** Puts the newest rules in force from the time that the plan names, and tries again until a leader has applied them. */
-import { RULES_VERSION, rulesInForce } from '../../../../src/projections/state-machine/rules.ts';
+import { RULES_VERSION } from '../../../../src/projections/state-machine/rules.ts';
 import type { SimulatedNode } from './node.ts';
-import type { World } from './world.ts';
+import type { Clients } from './clients.ts';
+import type { Cluster } from './cluster.ts';
 
 const RETRY_MS = 100;
 
-/** The version that a node has applied; 1 while it is down. */
-export function rulesAt({ running }: SimulatedNode): number {
-  return running === undefined ? 1 : rulesInForce(running.main.machine.tables);
+export function rulesAt(node: SimulatedNode): number {
+  return node.rulesVersion;
 }
 
 export class Upgrader {
-  readonly #world: World;
+  readonly #cluster: Cluster;
+  readonly #clients: Clients;
   #isPending = false;
 
-  constructor(world: World) {
-    this.#world = world;
-    const { upgradeAt } = world.plan;
-    if (Number.isFinite(upgradeAt)) world.loop.after(upgradeAt, () => void this.#upgrade());
+  constructor(cluster: Cluster, clients: Clients) {
+    this.#cluster = cluster;
+    this.#clients = clients;
+    const { upgradeAt } = cluster.plan;
+    if (Number.isFinite(upgradeAt)) cluster.loop.after(upgradeAt, () => void this.#upgrade());
   }
 
   /** An upgrade that has begun must finish when the faults end. */
@@ -27,13 +29,17 @@ export class Upgrader {
 
   async #upgrade(): Promise<void> {
     this.#isPending = true;
-    while (!this.#world.nodes.some((node) => rulesAt(node) === RULES_VERSION)) {
-      const { leader, clients } = this.#world;
+    while (!this.#cluster.nodes.some((node) => rulesAt(node) === RULES_VERSION)) {
+      const { leader } = this.#cluster;
       if (leader !== undefined) {
         const data = { version: rulesAt(leader) + 1 };
-        await clients.command(leader, { type: 'raise_rules_version', data, actor: 'upgrade' });
+        await this.#clients.command(leader, {
+          type: 'raise_rules_version',
+          data,
+          actor: 'upgrade',
+        });
       }
-      await this.#world.sleep(RETRY_MS);
+      await this.#cluster.sleep(RETRY_MS);
     }
     this.#isPending = false;
   }

@@ -1,4 +1,4 @@
-/** What a follower told the leader of its term it has, it keeps as long as it follows that term. */
+/** A follower never drops an entry in the term in which it acknowledged that entry. */
 import type { Law } from '../law.ts';
 
 interface Told {

@@ -1,10 +1,10 @@
-/** I8: what a core sends and keeps waiting stays within its bounds, and a wake-up leaves nothing that is due. */
+/** I8: messages and in-flight data stay within the core's bounds, and no write is empty. */
 import type { Message } from '../../../../../src/protocols/raft/core/messages.ts';
-import type { Host } from '../host.ts';
+import type { HostState } from '../host-state.ts';
 import type { Law } from '../law.ts';
 
 export function bounded(_observed: unknown, broken: (how: string) => void): Law {
-  const size = (host: Host, message: Message): void => {
+  const size = (host: HostState, message: Message): void => {
     if (message.kind !== 'append_entries') return;
     const { bounds } = host;
     const { entries } = message;
@@ -36,5 +36,5 @@ export function bounded(_observed: unknown, broken: (how: string) => void): Law 
   };
 }
 
-/** The largest frame clients write: one entry may be over every bound in bytes. */
+/** An upper bound on the size of a frame. A single entry may exceed any byte limit. */
 const LARGEST = 700;

@@ -1,6 +1,6 @@
 /**
- * Linearizability, as clients see it. The state is the log itself, so it is enough to compare indices: who
- * asks after somebody was answered gets a place above everything that was answered, and reads all of it.
+ * Linearizability. The state is the log itself, so comparing indexes is enough: a write gets a higher index than every
+ * request that completed before it began, and a read reflects all those requests.
  */
 import type { Law } from '../law.ts';
 

@@ -1,7 +1,6 @@
 /**
- * I1 for groups: when an index is first said to be committed, it is on the disks of a majority of those
- * who vote, of both halves while the members change. What a disk holds is looked up by store, so an
- * empty disk under an old name counts for nothing.
+ * I1: when an index is first committed, a majority of the voters has it on disk, in both halves of a joint
+ * configuration. Disks are looked up by store id, so a wiped disk of the same node does not count.
  */
 import type {
   Configuration,

@@ -1,12 +1,12 @@
 /**
- * What is committed is never taken back by anybody who has it, neither by truncation nor under a snapshot. Who has not come to the
- * term in which it was committed was not counted for it, and may hear a leader late that was deposed before.
+ * No host drops a committed entry, by truncation or by installing a snapshot. A host that has not reached the term of
+ * the commit is exempt: it was not in the quorum, and may get a late message from a deposed leader.
  */
-import type { Host } from '../host.ts';
+import type { HostState } from '../host-state.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function committedIsKept({ chronicle }: Observed, broken: (how: string) => void): Law {
-  const loses = (host: Host, from: number, how: string): void => {
+  const loses = (host: HostState, from: number, how: string): void => {
     const entry = host.disk.issued.entry(from);
     const by = chronicle.at(from)?.by ?? Number.POSITIVE_INFINITY;
     if (entry !== undefined && chronicle.isCommitted(entry) && host.status.term >= by)

@@ -1,10 +1,9 @@
 /**
- * I1: what an answer promises is on the disk when the answer leaves: term, vote, entries. And what a machine
- * applies is on its own disk: a restart never finds tables ahead of their log. A request for votes promises nothing: the
- * candidate's own vote is given when it leads.
+ * I1: the term, vote or entries that a message confirms are durable before it is sent, and an entry is durable locally
+ * before it is applied. Vote requests are exempt: a candidate's own vote only matters once it leads.
  */
 import type { Message } from '../../../../../src/protocols/raft/core/messages.ts';
-import type { Host } from '../host.ts';
+import type { HostState } from '../host-state.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function durableBeforeAnswer({ hosts }: Observed, broken: (how: string) => void): Law {
@@ -15,14 +14,14 @@ export function durableBeforeAnswer({ hosts }: Observed, broken: (how: string) =
       return message.term;
     return undefined;
   };
-  const vote = ({ id, disk: { durable } }: Host, message: Message): void => {
+  const vote = ({ id, disk: { durable } }: HostState, message: Message): void => {
     if (message.kind !== 'request_vote_response' || message.pre || !message.granted) return;
     if (durable.hard.term === message.term && !durable.hard.vote.startsWith(`${message.to}@`))
       broken(`${id} grants ${message.to} a vote that is not on its disk`);
   };
-  const entries = ({ id, disk: { durable } }: Host, message: Message): void => {
+  const entries = ({ id, disk: { durable } }: HostState, message: Message): void => {
     if (message.kind !== 'append_entries_response' || !message.success) return;
-    // One sync may cover this term and the next one, which took back what this term was promised.
+    // The same sync may include a later term, which may have truncated the acknowledged entries.
     if (durable.hard.term !== message.term) return;
     const { match } = message;
     if (durable.last.index < match)

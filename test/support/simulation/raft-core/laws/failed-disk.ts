@@ -1,4 +1,4 @@
-/** Who cannot write does not take up leadership, and soon leads nobody who can be led by another. */
+/** A host whose disk has failed never becomes a candidate or a leader. */
 import type { Law } from '../law.ts';
 
 export function failedDisk(_observed: unknown, broken: (how: string) => void): Law {

@@ -1,9 +1,9 @@
-/** A leader never takes back or replaces what is in its log (Raft, figure 3). */
-import type { Host } from '../host.ts';
+/** A leader never truncates or replaces its log (Raft, figure 3). */
+import type { HostState } from '../host-state.ts';
 import type { Law } from '../law.ts';
 
 export function leaderAppendOnly(_observed: unknown, broken: (how: string) => void): Law {
-  const leadsOn = ({ previous, status }: Host): boolean =>
+  const leadsOn = ({ previous, status }: HostState): boolean =>
     previous.role === 'leader' && status.role === 'leader' && previous.term === status.term;
   return {
     name: 'leader append-only',

@@ -1,12 +1,12 @@
 /** Leader completeness (Raft, figure 3): what was committed in a term is in the log of every leader of later terms. */
-import type { Host } from '../host.ts';
+import type { HostState } from '../host-state.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function leaderCompleteness(
   { hosts, chronicle }: Observed,
   broken: (how: string) => void,
 ): Law {
-  const lacks = (host: Host, term: number): void => {
+  const lacks = (host: HostState, term: number): void => {
     const committed = chronicle.at(chronicle.lastBefore(term));
     if (committed === undefined || host.disk.issued.holds(committed.entry)) return;
     const { entry, by } = committed;

@@ -1,6 +1,6 @@
 /**
- * A leader's log is at least as up to date as that of everybody who voted for it (Raft §5.4.1): the last entry
- * of a later term, or of the same term and no lower index. What counts is the log it has, not the one it claims.
+ * A leader's log is at least as up to date as the log of each node that voted for it (Raft §5.4.1). The law checks the
+ * candidate's actual log, not the position in its request.
  */
 import type { EntryId } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law } from '../law.ts';
@@ -17,7 +17,7 @@ export function leaderUpToDate(_observed: unknown, broken: (how: string) => void
       if (message.kind === 'request_vote' && !message.pre)
         candidates.set(`${host.store} ${message.question}`, issued.last);
       if (message.kind !== 'request_vote_response' || message.pre || !message.granted) return;
-      // A vote may leave late, with what the one it elected has sent meanwhile.
+      // A vote may be sent late, after entries of the new leader have arrived. Ignore those entries.
       const last = lastBefore(issued, message.term);
       const candidate = candidates.get(`${message.asker} ${message.question}`);
       if (candidate !== undefined && isBehind(candidate, last))

@@ -1,12 +1,12 @@
 /**
- * Log matching (Raft, figure 3): equal index and term mean equal entry and equal predecessor, in every log
- * that ever was. By induction all that comes before is equal too.
+ * Log matching (Raft, figure 3): entries with the same index and term have the same content and predecessor in all
+ * logs. By induction, all earlier entries are equal too.
  */
 import type { Entry } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Law } from '../law.ts';
 import { numberOf } from '../frames.ts';
 
-/** More indices than a run has. */
+/** Exceeds every index of a run, so that a term and an index fit into one numeric key. */
 const INDICES = 2 ** 26;
 
 interface Seen {

@@ -1,10 +1,10 @@
-/** What never runs backwards: terms on a disk, commit and applied index of a life, what a leader knows a follower has. */
+/** Stored terms never decrease. Neither do a process's commit index, nor a leader's match indexes within a term. */
 import type { PeerStatus } from '../../../../../src/protocols/raft/core/status.ts';
-import type { Host } from '../host.ts';
+import type { HostState } from '../host-state.ts';
 import type { Law } from '../law.ts';
 
 export function monotone(_observed: unknown, broken: (how: string) => void): Law {
-  const matches = ({ previous, status, id, previousLife, life }: Host): void => {
+  const matches = ({ previous, status, id, previousLife, life }: HostState): void => {
     const leadsOn = previous.role === 'leader' && status.role === 'leader';
     if (!leadsOn || previous.term !== status.term || previousLife !== life) return;
     for (const peer of status.peers) {
@@ -14,7 +14,7 @@ export function monotone(_observed: unknown, broken: (how: string) => void): Law
         broken(`${id} believed ${peer.id} to have ${before.match}, and now ${peer.match}`);
     }
   };
-  const compacted = ({ id, disk: { issued } }: Host): void => {
+  const compacted = ({ id, disk: { issued } }: HostState): void => {
     const snapshot = issued.snapshot?.place.index ?? 0;
     if (issued.floor.index > snapshot)
       broken(`${id} gave up its log to ${issued.floor.index}, and has a snapshot of ${snapshot}`);
@@ -45,7 +45,7 @@ export function monotone(_observed: unknown, broken: (how: string) => void): Law
   };
 }
 
-function storeOf({ configuration }: Host['status'], id: string): string | undefined {
+function storeOf({ configuration }: HostState['status'], id: string): string | undefined {
   const { voters, outgoing, learners } = configuration;
   return [...voters, ...learners, ...outgoing].find((member) => member.id === id)?.store;
 }

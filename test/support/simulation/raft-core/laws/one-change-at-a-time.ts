@@ -1,6 +1,6 @@
 /**
- * Members change one step at a time (Raft §6): a leader appends the next change when the one before is
- * committed, voters change only through a joint configuration, and a core holds to the newest its log has.
+ * Membership changes one step at a time (Raft §6): a leader appends a change only after the previous one is committed,
+ * voters change only through a joint configuration, and a core uses the newest configuration in its log.
  */
 import type {
   Configuration,
@@ -47,7 +47,7 @@ export function oneChangeAtATime(_observed: unknown, broken: (how: string) => vo
     },
     turned: ({ id, status, diskFailed, disk: { issued } }) => {
       const newest = issued.configuration;
-      // What a failed disk does not take is in force all the same, until the process ends.
+      // After a disk failure, the core may use a configuration that was never written.
       if (newest === undefined || diskFailed) return;
       if (!equal(newest, status.configuration))
         broken(`${id} holds to other members than the newest in its log`);

@@ -1,4 +1,4 @@
-/** A store gives at most one vote in a term, itself included, through any number of restarts (Raft §5.2). */
+/** A store votes at most once per term, counting votes for itself and across restarts (Raft §5.2). */
 import type { Law } from '../law.ts';
 
 export function oneVotePerTerm(_observed: unknown, broken: (how: string) => void): Law {
@@ -12,7 +12,7 @@ export function oneVotePerTerm(_observed: unknown, broken: (how: string) => void
   };
   return {
     name: 'one vote per term',
-    // A candidate's own vote is given when its disk has it: it may ask before, crash, and vote for another.
+    // A candidate's own vote counts once it is durable. Until then it may crash and vote for another node.
     turned: ({ store, disk: { durable } }) => {
       const { term, vote } = durable.hard;
       if (vote !== '') votesFor(store, term, vote.replace(/@.*/, ''));

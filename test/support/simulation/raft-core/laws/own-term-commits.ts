@@ -1,4 +1,4 @@
-/** A leader commits by counting only up to an entry of its own term (Raft §5.4.2, figure 8). */
+/** A leader advances its commit index only to an entry of its own term (Raft §5.4.2, figure 8). */
 import type { Law } from '../law.ts';
 
 export function ownTermCommits(_observed: unknown, broken: (how: string) => void): Law {

@@ -1,6 +1,6 @@
 /**
- * Every id is settled once, in the life that was asked, and truly: what is said to be committed stands
- * where it is said to; what was refused or superseded never does.
+ * Each request is settled at most once, by the process that received it. A committed write is at the reported position,
+ * and a refused or superseded write is never applied.
  */
 import type { EntryId } from '../../../../../src/protocols/raft/core/entry.ts';
 import type { Asked } from '../asked.ts';

@@ -1,6 +1,6 @@
 /**
- * State-machine safety (Raft, figure 3): no two nodes apply different entries at one index, each applies
- * every index once and in order, and a snapshot stands for exactly what was committed below it.
+ * State-machine safety (Raft, figure 3): no two nodes apply different entries at one index, each node applies entries
+ * once and in order, and a snapshot matches the committed log up to its index.
  */
 import type { Law, Observed } from '../law.ts';
 import { numberOf } from '../frames.ts';

@@ -1,4 +1,4 @@
-/** What a caller was told is what was agreed: the entry it was named is its command, on every node, for ever. */
+/** An acknowledged command stays in the log at the acknowledged index, and every node catches up with `main`. */
 import { type Command, decodeEntry } from '../../../../../src/log/format/command.ts';
 import type { GroupId } from '../../../../../src/log/format/group.ts';
 import type { ProposalResponse } from '../../../../../src/protocols/group/proposal-response.ts';
@@ -19,7 +19,7 @@ export function acknowledgedIsKept(
   return {
     name: 'acknowledged is never lost',
     answered: (_node, command, answer, group) => {
-      // An answer from memory names the place where it was looked up, not the entry itself.
+      // A deduplicated response carries the index of the lookup, not that of the original entry.
       if (answer.kind === 'answered' && !isFromMemory(answer))
         told.push({ group, index: answer.index, command });
     },

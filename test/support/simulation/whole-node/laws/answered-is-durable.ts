@@ -1,6 +1,6 @@
 /**
- * I1: when a caller hears of an entry, it is durable on a majority of the voters. An answer that comes after `main`
- * has said that its group is over is about a log that its nodes have removed.
+ * I1: an entry is durable on a majority of the voters before it is acknowledged. Groups that have ended are exempt,
+ * because their nodes may have deleted the log.
  */
 import type { GroupId } from '../../../../../src/log/format/group.ts';
 import { type Member, type Members, NO_MEMBERS } from '../../../../../src/log/format/members.ts';
@@ -24,7 +24,7 @@ export function answeredIsDurable(
       const { voters, outgoing } = membersIn(nodes, group);
       if (answer.kind !== 'answered' || voters.length === 0) return;
       const { index } = answer;
-      // While a change is under way what was committed before it counts by those who voted then.
+      // In a joint configuration, the outgoing voters alone may have committed an earlier entry.
       const isKept = [voters, outgoing].some(
         (members) =>
           members.filter((member) => holds(member, group, index)).length * 2 > members.length,
@@ -37,7 +37,7 @@ export function answeredIsDurable(
   };
 }
 
-/** Who takes part in a group, as the node says that has come furthest. */
+/** Returns a group's members, according to the node with the highest applied index. */
 export function membersIn(nodes: readonly SimulatedNode[], { id }: GroupId): Members {
   const machines = nodes.flatMap(
     ({ running }) => (id === MAIN.id ? running?.main : running?.groups.inMemory(id)) ?? [],

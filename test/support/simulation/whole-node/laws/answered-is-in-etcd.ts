@@ -23,7 +23,7 @@ export function answeredIsInEtcd(
 ): Law {
   const name = 'I1: answered is in etcd or on a majority';
   if (etcd === undefined) return { name };
-  /** The trimmed index that was last judged, by group. */
+  /** The trimmed index that was last checked, by group. */
   const judged = new Map<string, number>();
   /** The groups whose voters have changed, perhaps since a trim. Some disk must have the entries even then. */
   const changed = new Set<string>();

@@ -1,4 +1,4 @@
-/** I8: what a leader sends at once stays within the bounds its node was given. What is on its way, the law of cores watches. */
+/** I8: each message of a leader stays within the node's bounds. The core simulator checks the in-flight limits. */
 import type { Law } from '../law.ts';
 
 export function bounded(_observed: unknown, broken: (how: string) => void): Law {
@@ -10,7 +10,7 @@ export function bounded(_observed: unknown, broken: (how: string) => void): Law 
       const bytes = entries.reduce((sum, { frame }) => sum + frame.length, 0);
       if (entries.length > bounds.message_entries)
         broken(`${id} sends ${entries.length} entries of ${group.id} in one message`);
-      // An entry that is larger than the bound goes alone.
+      // An entry that is larger than the bound is sent alone.
       if (entries.length > 1 && bytes > bounds.message_bytes)
         broken(`${id} sends ${bytes} bytes of ${group.id} in one message`);
     },

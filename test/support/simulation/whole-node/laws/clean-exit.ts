@@ -1,4 +1,4 @@
-/** I9: a node that is asked to stop does so within a bound, without a fault, and leaves no timer behind. */
+/** I9: a graceful stop finishes in bounded time, without an error, and leaves no timer behind. */
 import type { Law } from '../law.ts';
 
 export function cleanExit(_observed: unknown, broken: (how: string) => void): Law {

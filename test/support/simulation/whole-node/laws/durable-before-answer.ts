@@ -1,7 +1,4 @@
-/**
- * I1: no vote and no acknowledgement leaves a node before what it promises survives a power cut there. A disk on
- * which something has rotted is not asked: what it holds cannot be told from its blocks any more.
- */
+/** I1: a vote or an entry is durable before the node confirms it. Corrupted stores are exempt. */
 import type { GroupId } from '../../../../../src/log/format/group.ts';
 import type { Message } from '../../../../../src/protocols/raft/core/messages.ts';
 import { durableHardState, holdsDurably } from '../durable.ts';
@@ -20,12 +17,12 @@ export function durableBeforeAnswer({ lostStores }: Observed, broken: (how: stri
   };
 }
 
-/** What a message promises that is not durable yet. */
+/** Describes the vote or entry that a message confirms, if it is not durable yet. */
 function promised(node: SimulatedNode, group: GroupId, message: Message): string | undefined {
   const { disk } = node.parts;
   if (message.kind === 'request_vote_response' && message.granted && !message.pre) {
     const hard = durableHardState(disk, group);
-    // In a later term nobody votes in this one again.
+    // A durable later term also prevents a second vote in this term.
     const isPast = hard !== undefined && hard.term > message.term;
     const isKept = hard?.term === message.term && hard.vote.startsWith(`${message.to}@`);
     return isPast || isKept

@@ -1,4 +1,4 @@
-/** I4: a command that was asked more than once is applied once, and answered with the same. */
+/** I4: a retried command is applied once, and every retry gets the same outcome. */
 import { packr } from '../../../../../src/log/format/command.ts';
 import type { DedupKey } from '../../../../../src/log/format/command.ts';
 import type { Law } from '../law.ts';
@@ -18,7 +18,7 @@ export function exactlyOnce(_observed: unknown, broken: (how: string) => void): 
     answered: (_node, { once, actor, type }, answer) => {
       if (once === undefined || answer.kind !== 'answered') return;
       const { outcome } = answer;
-      // A refusal that leaves no memory may become something better when it is asked again.
+      // A refusal may not be stored, so its retry may succeed.
       if (outcome.kind !== 'applied') return;
       const mark = markOf(actor, once);
       const said = packr.pack(outcome).toString('latin1');

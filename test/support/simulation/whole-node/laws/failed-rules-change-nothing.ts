@@ -1,7 +1,4 @@
-/**
- * I11: a rule that fails becomes a refusal on every node, what it had changed is taken back, and no node ends
- * of it. That the log goes on is seen by what comes after.
- */
+/** I11: a rule that throws yields a `rule-fault` refusal, and its changes are rolled back on every node. */
 import type { Law, Observed } from '../law.ts';
 import { STUMBLE, STUMBLES } from '../stumbling.ts';
 

@@ -1,15 +1,15 @@
-/** I5: tokens of a grant only rise, and nobody is granted what another holds. */
+/** I5: fencing tokens only increase, and a held lock or item is never granted to a second holder. */
 import type { Law } from '../law.ts';
 
 interface Grant {
   token: number;
-  /** Undefined: nobody. */
+  /** Undefined once the grant has ended. */
   holder: string | undefined;
-  /** From then on, in log time, it is void, announced or not. */
+  /** The log time at which the grant expires, even if no expiry is logged. */
   deadline: number;
 }
 
-/** Facts as the rules tell them. */
+/** The fields of lock and work facts that this law reads. */
 interface Told {
   readonly type: string;
   readonly name?: string;

@@ -1,4 +1,4 @@
-/** I3: a node applies the entries of a group in order, each once in a life. */
+/** I3: a process applies the entries of a group in order, each at most once. */
 import type { Group } from '../../../../../src/protocols/group/group.ts';
 import type { Law } from '../law.ts';
 
@@ -9,7 +9,7 @@ export function inOrder(_observed: unknown, broken: (how: string) => void): Law 
     applied: (node, group, { index }) => {
       const before = positions.get(group);
       positions.set(group, index);
-      // Only a snapshot leaps, and only forward.
+      // Gaps are allowed, because a snapshot skips entries.
       if (before !== undefined && index <= before)
         broken(`${node.id} applies entry ${index} of ${group.id.id} after ${before}`);
     },

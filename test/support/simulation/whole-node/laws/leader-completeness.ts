@@ -17,7 +17,7 @@ export function leaderCompleteness(
       if (node.running === undefined) return;
       const chronicle = chronicles.of(group);
       const { last } = node.running.log.bounds(group);
-      // Who was stopped hears late that it was elected: older entries, too, may be committed by a later term since.
+      // A paused node may learn of its election late, after a later term has committed more entries.
       if (termAt(chronicle, chronicle.last) > trace.term) return;
       if (last >= chronicle.last || termAt(chronicle, last + 1) >= trace.term) return;
       broken(
@@ -27,7 +27,7 @@ export function leaderCompleteness(
   };
 }
 
-/** 0, where nothing is agreed. */
+/** Returns 0 if no node has applied the index. */
 function termAt(chronicle: Chronicle, index: number): number {
   const decided = chronicle.at(index);
   return decided === undefined ? 0 : readStamp(decided.frame).term;

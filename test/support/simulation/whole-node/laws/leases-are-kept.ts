@@ -1,4 +1,4 @@
-/** I5: nobody's grant is ended for its time before its time was over, by the log's own clock. */
+/** I5: no lease expires before its deadline in log time, and the log time of `main` never decreases. */
 import type { Law } from '../law.ts';
 
 interface Told {

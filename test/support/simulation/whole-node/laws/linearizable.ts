@@ -1,4 +1,4 @@
-/** I4, I5: what clients were told of each object can have happened in one order (Herlihy and Wing, 1990). */
+/** I4, I5: the client history of each object is linearizable (Herlihy and Wing, 1990). */
 import { modelOf } from '../../../linearizability/models/models.ts';
 import { check } from '../../../linearizability/verdict.ts';
 import type { Law, Observed } from '../law.ts';

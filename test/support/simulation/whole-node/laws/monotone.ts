@@ -1,4 +1,4 @@
-/** I2: what a store knows durably of the terms of a group never goes back, over all lives of its node. */
+/** I2: a store's durable term for a group never decreases, even across restarts. */
 import type { GroupId } from '../../../../../src/log/format/group.ts';
 import { durableHardState } from '../durable.ts';
 import type { Law } from '../law.ts';
@@ -17,7 +17,7 @@ export function monotone(_observed: unknown, broken: (how: string) => void): Law
         broken(`${node.id} was in term ${before} of ${group.id}, and begins again in ${term}`);
     },
     sent: (node, group, { term }) => {
-      // A pre-vote asks for the term to come, and binds nobody to it.
+      // A pre-vote carries a future term, so count no more than the durable term.
       const durable = durableHardState(node.parts.disk, group)?.term ?? 0;
       const name = nameOf(node, group);
       terms.set(name, Math.max(terms.get(name) ?? 0, Math.min(term, durable)));

@@ -1,4 +1,4 @@
-/** I11: no command of a client makes a rule of the source fail. */
+/** I11: no client command makes a production rule throw. */
 import type { Law } from '../law.ts';
 import { STUMBLE } from '../stumbling.ts';
 

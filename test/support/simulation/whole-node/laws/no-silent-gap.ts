@@ -1,6 +1,6 @@
 /**
- * I6: whoever follows the log is told every entry once, in order, the same as everybody else, or that it is
- * compacted, and then rightly; and never that he has seen what he has not.
+ * I6: a subscriber receives every committed entry once and in order, unless it is notified that its next entry is
+ * compacted. Progress messages match the subscriber's cursor.
  */
 import { recordedEntryJson } from '../../../../../src/api/wire/entry.ts';
 import { decodeEntry } from '../../../../../src/log/format/command.ts';

@@ -1,4 +1,4 @@
-/** I7: when faults end and a majority lives, all is well again within a bound; `recovery.ts` looks for what is not. */
+/** I7: after the faults end, the cluster recovers in bounded time. `../recovery.ts` defines the conditions. */
 import type { Law } from '../law.ts';
 
 export function nothingStuck(_observed: unknown, broken: (how: string) => void): Law {

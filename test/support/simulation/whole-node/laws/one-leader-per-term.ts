@@ -1,4 +1,4 @@
-/** I2: election safety (Raft, figure 3): at most one leader can be elected in a given term, of every group. */
+/** I2: election safety (Raft, figure 3): no group has two leaders in the same term. */
 import type { Law } from '../law.ts';
 
 export function oneLeaderPerTerm(_observed: unknown, broken: (how: string) => void): Law {

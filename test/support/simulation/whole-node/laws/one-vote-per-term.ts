@@ -1,4 +1,4 @@
-/** I2: a store votes for one candidate per term, over all lives of its node. */
+/** I2: a store votes for one candidate per term, even across restarts. */
 import type { Law } from '../law.ts';
 
 export function oneVotePerTerm(_observed: unknown, broken: (how: string) => void): Law {

@@ -1,4 +1,4 @@
-/** I3: a machine that is told the log from its first entry on becomes what the live ones are. */
+/** I3: replaying the log from its first entry gives the same state as on the live nodes. */
 import { decodeEntry } from '../../../../../src/log/format/command.ts';
 import { StateMachine } from '../../../../../src/projections/state-machine/state-machine.ts';
 import { stateRoot } from '../state-root.ts';

@@ -1,19 +1,16 @@
-/**
- * A node that was cut off, heard no leader and comes back disturbs nobody: whoever led still leads, in the
- * same term (dissertation §9.6, §4.2.3).
- */
+/** Checks that a voter that rejoins after a partition changes neither leader nor term (Raft dissertation §9.6, §4.2.3). */
 import type { Host } from './host.ts';
 import { REPLAY_MS_MOST } from './network.ts';
 import type { World } from './world.ts';
 
-/** In the longest election timeouts: long enough to ask for votes more than once, and to be heard after. */
+/** The lengths of the partition and of the wait after it, in maximum election timeouts. */
 const AWAY = 4;
 const BACK = 2;
 
-/** @returns what was disturbed */
-export function returning(world: World): readonly string[] {
+/** Returns a violation message if the leader was deposed. */
+export function checkRejoin(world: World): readonly string[] {
   const { scheduler, trouble, plan } = world;
-  // What comes once more from the time of the faults is no news of now.
+  // Wait until all replayed messages of the fault phase have arrived.
   if (plan.noise.replay > 0) world.runUntil(scheduler.now + REPLAY_MS_MOST);
   const { leader } = world;
   const traveller = leader && otherVoter(world, leader);
@@ -29,7 +26,7 @@ export function returning(world: World): readonly string[] {
   return leads || world.broken ? [] : [`${traveller.id} came back, and ${leader.id} was deposed`];
 }
 
-/** One whom the others can do without. */
+/** Returns a voting follower that the quorum does not need, if there is one. */
 function otherVoter({ hosts }: World, leader: Host): Host | undefined {
   const { voters } = leader.status.configuration;
   if (voters.length < 3) return undefined;
