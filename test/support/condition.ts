@@ -2,22 +2,22 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
 /** The polling interval grows with the wait, because polls compete for CPU with the code under test. */
-const LOOK_AGAIN_MS = { least: 5, most: 25, shareOfWait: 1 / 20 };
+const POLL_MS = { least: 5, most: 25, shareOfWait: 1 / 20 };
 /** The default deadline. It is long enough for a busy machine. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** Resolves with the first value that is neither undefined nor false. @throws after `within` ms, naming `what` */
 export async function until<Value>(
   what: string,
   look: () => Value | undefined | false | Promise<Value | undefined | false>,
-  within = PATIENCE_MS,
+  within = TIMEOUT_MS,
 ): Promise<Value> {
   const begun = Date.now();
   let seen = await look();
   while (seen === undefined || seen === false) {
     const waited = Date.now() - begun;
     if (waited > within) throw new Error(`waited ${within} ms in vain: ${what}`);
-    const { least, most, shareOfWait } = LOOK_AGAIN_MS;
+    const { least, most, shareOfWait } = POLL_MS;
     await pause(Math.min(most, Math.max(least, waited * shareOfWait)));
     seen = await look();
   }
@@ -28,7 +28,7 @@ export async function until<Value>(
 export async function within<Value>(
   what: string,
   promise: Promise<Value>,
-  milliseconds = PATIENCE_MS,
+  milliseconds = TIMEOUT_MS,
 ): Promise<Value> {
   const timer = new AbortController();
   const late = pause(milliseconds, undefined, { signal: timer.signal }).then(() => {

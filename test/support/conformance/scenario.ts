@@ -70,7 +70,9 @@ export function play(text: string, make: CoreMaker): void {
       step(stage, rest);
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
-      throw new Error(`line ${at + 1}: ${line.trim()}\n  ${why}\n${told(stage)}`, { cause: error });
+      throw new Error(`line ${at + 1}: ${line.trim()}\n  ${why}\n${formatStage(stage)}`, {
+        cause: error,
+      });
     }
   }
 }
@@ -86,7 +88,7 @@ export function titleOf(text: string): string {
 }
 
 /** How long `campaign` waits for the node to request votes. */
-const PATIENCE_MS = 10_000;
+const CAMPAIGN_TIMEOUT_MS = 10_000;
 
 const STEPS: { readonly [verb: string]: Step } = {
   nodes: (stage, ids) => stage.found(ids),
@@ -112,7 +114,7 @@ const STEPS: { readonly [verb: string]: Step } = {
     const actor = stage.actor(id);
     const before = actor.core?.status().election;
     const asks = (): boolean => actor.core?.status().election !== before;
-    stage.pass(PATIENCE_MS, new Set([id]), asks);
+    stage.pass(CAMPAIGN_TIMEOUT_MS, new Set([id]), asks);
     if (!asks()) throw new Error(`${id} does not ask for votes`);
   },
   advance: (stage, [milliseconds, ...ids]) =>
@@ -205,9 +207,10 @@ const STEPS: { readonly [verb: string]: Step } = {
   },
   send: (stage, [, from = '', , to = '']) => {
     const atLeast = takeWanted(stage.actor(from), to);
-    arrive(stage, stage.actor(from), stage.actor(to), atLeast);
+    deliverSnapshot(stage, stage.actor(from), stage.actor(to), atLeast);
   },
-  offer: (stage, [, from = '', , to = '']) => arrive(stage, stage.actor(from), stage.actor(to), 0),
+  offer: (stage, [, from = '', , to = '']) =>
+    deliverSnapshot(stage, stage.actor(from), stage.actor(to), 0),
   lose: (stage, [, from = '', , to = '']) => {
     const wanted = takeWanted(stage.actor(from), to);
     const lost = { kind: 'snapshot_sent', peer: to, index: wanted, ok: false } as const;
@@ -220,7 +223,7 @@ const STEPS: { readonly [verb: string]: Step } = {
   unreachable: (stage, [id = '', peer = '']) =>
     stage.step(stage.actor(id), { kind: 'unreachable', peer }),
   tell: (stage, [to = '', kind = '', ...words]) => {
-    const message = forged(stage, { to, kind, words });
+    const message = buildMessage(stage, { to, kind, words });
     stage.step(stage.actor(to), { kind: 'message', message });
   },
   committed: (stage, [id = '', place]) =>
@@ -259,7 +262,7 @@ function takeWanted(actor: Actor, peer: string): number {
   return wanted.at_least;
 }
 
-function arrive(stage: Stage, from: Actor, to: Actor, atLeast: number): void {
+function deliverSnapshot(stage: Stage, from: Actor, to: Actor, atLeast: number): void {
   const kept = from.image.snapshot;
   const snapshot = kept !== undefined && kept.place.index >= atLeast ? kept : stage.snapshot(from);
   to.received.push(snapshot);
@@ -282,13 +285,13 @@ function placeOf(text: string | undefined): EntryId {
   return { term, index };
 }
 
-interface Forged {
+interface MessageSpec {
   readonly to: string;
   readonly kind: string;
   readonly words: Words;
 }
 
-function forged(stage: Stage, { to, kind, words }: Forged): Message {
+function buildMessage(stage: Stage, { to, kind, words }: MessageSpec): Message {
   const after = (word: string): string | undefined =>
     words.includes(word) ? words[words.indexOf(word) + 1] : undefined;
   const from = after('from') ?? '';
@@ -437,7 +440,7 @@ function equal(found: unknown, wanted: unknown): void {
 }
 
 /** Formats the state of all nodes and the queued messages for an error report. */
-function told(stage: Stage): string {
+function formatStage(stage: Stage): string {
   const actors = [...stage.actors.values()].map((actor) => {
     const log = actor.image.entries.map(({ term }) => term).join(' ');
     if (actor.core === undefined) return `  ${actor.id} is down, log ${log}`;

@@ -47,7 +47,7 @@ export const RULES: Rules = {
 };
 
 /** The number of deliveries after which a scenario counts as livelocked. */
-const DELIVERIES_MOST = 5_000;
+const DELIVERIES_MAX = 5_000;
 const TICK_MS = 10;
 
 export class Actor {
@@ -168,7 +168,7 @@ export class Stage {
 
   /** Completes writes and delivers messages in order, until the given nodes are idle. */
   deliver(among: ReadonlySet<string>): void {
-    for (let count = 0; count < DELIVERIES_MOST; count += 1) if (!this.#deliverOne(among)) return;
+    for (let count = 0; count < DELIVERIES_MAX; count += 1) if (!this.#deliverOne(among)) return;
     throw new Error('it never comes to rest');
   }
 

@@ -18,13 +18,13 @@ import { tool } from '../processes/tool.ts';
 const NODES_MAX = 250;
 const HOST = 254;
 /** A locally administered MAC address that no interface has. */
-const NOBODY = '02:00:00:00:00:fe';
+const UNUSED_MAC = '02:00:00:00:00:fe';
 const DEVICE = 'eth0';
 /** The burst size and the queueing limit of a throttled link. Packets beyond them are dropped. */
 const BURST = '32kb';
 const LATENCY = '400ms';
 
-interface Place {
+interface Attachment {
   readonly namespace: string;
   readonly address: string;
   /** The host's end of the veth pair. */
@@ -34,11 +34,15 @@ interface Place {
 export class NetworkNamespaces {
   readonly #bridge: string;
   readonly #network: string;
-  readonly #places: ReadonlyMap<string, Place>;
+  readonly #attachments: ReadonlyMap<string, Attachment>;
 
-  private constructor(network: string, places: ReadonlyMap<string, Place>, bridge: string) {
+  private constructor(
+    network: string,
+    attachments: ReadonlyMap<string, Attachment>,
+    bridge: string,
+  ) {
     this.#network = network;
-    this.#places = places;
+    this.#attachments = attachments;
     this.#bridge = bridge;
   }
 
@@ -57,7 +61,7 @@ export class NetworkNamespaces {
     name: string,
     network: string,
   ): Promise<NetworkNamespaces> {
-    const places = ids.map((id, at): readonly [string, Place] => [
+    const attachments = ids.map((id, at): readonly [string, Attachment] => [
       id,
       {
         namespace: `${name}-${at + 1}`,
@@ -65,7 +69,7 @@ export class NetworkNamespaces {
         cable: `${name}-${at + 1}`,
       },
     ]);
-    const all = new NetworkNamespaces(network, new Map(places), name);
+    const all = new NetworkNamespaces(network, new Map(attachments), name);
     try {
       await all.#build();
       return all;
@@ -77,11 +81,11 @@ export class NetworkNamespaces {
 
   /** Returns the command prefix that executes a program in the node's namespace. */
   under(id: string): readonly string[] {
-    return ['ip', 'netns', 'exec', this.#place(id).namespace];
+    return ['ip', 'netns', 'exec', this.#attachment(id).namespace];
   }
 
   address(id: string): string {
-    return this.#place(id).address;
+    return this.#attachment(id).address;
   }
 
   /** The first three octets of all addresses. */
@@ -96,25 +100,25 @@ export class NetworkNamespaces {
 
   /** Silently drops all traffic of a node. Its interface keeps its carrier. */
   async unplug(id: string): Promise<void> {
-    await tool('ip', 'link', 'set', this.#place(id).cable, 'nomaster');
+    await tool('ip', 'link', 'set', this.#attachment(id).cable, 'nomaster');
   }
 
   async plug(id: string): Promise<void> {
-    await tool('ip', 'link', 'set', this.#place(id).cable, 'master', this.#bridge);
+    await tool('ip', 'link', 'set', this.#attachment(id).cable, 'master', this.#bridge);
   }
 
   /** Takes the link down, so that the node's interface loses its carrier. */
   async down(id: string): Promise<void> {
-    await tool('ip', 'link', 'set', this.#place(id).cable, 'down');
+    await tool('ip', 'link', 'set', this.#attachment(id).cable, 'down');
   }
 
   async up(id: string): Promise<void> {
-    await tool('ip', 'link', 'set', this.#place(id).cable, 'up');
+    await tool('ip', 'link', 'set', this.#attachment(id).cable, 'up');
   }
 
   /** Drops the packets from `from` to `to`. The other direction is not affected. */
   async drop(from: string, to: string): Promise<void> {
-    const entry = [this.address(to), 'lladdr', NOBODY, 'dev', DEVICE, 'nud', 'permanent'];
+    const entry = [this.address(to), 'lladdr', UNUSED_MAC, 'dev', DEVICE, 'nud', 'permanent'];
     await this.#in(from, 'ip', 'neigh', 'replace', ...entry);
   }
 
@@ -133,8 +137,8 @@ export class NetworkNamespaces {
 
   /** Drops all packets between groups. The host still reaches every node. */
   async partition(groups: readonly (readonly string[])[]): Promise<void> {
-    for (const from of this.#places.keys())
-      for (const to of this.#places.keys())
+    for (const from of this.#attachments.keys())
+      for (const to of this.#attachments.keys())
         if (from !== to && !groups.some((group) => group.includes(from) && group.includes(to)))
           await this.drop(from, to);
   }
@@ -153,7 +157,7 @@ export class NetworkNamespaces {
 
   /** Removes all network faults. */
   async heal(): Promise<void> {
-    for (const [id, { cable }] of this.#places) {
+    for (const [id, { cable }] of this.#attachments) {
       await tool('ip', 'link', 'set', cable, 'up', 'master', this.#bridge);
       await this.#in(id, 'ip', 'neigh', 'flush', 'dev', DEVICE, 'nud', 'permanent');
       await this.#in(id, 'ip', 'route', 'flush', 'type', 'prohibit');
@@ -180,10 +184,10 @@ export class NetworkNamespaces {
   }
 
   get #removal(): readonly (readonly string[])[] {
-    const places = [...this.#places.values()];
+    const attachments = [...this.#attachments.values()];
     return [
-      ...places.map(({ namespace }) => ['netns', 'del', namespace]),
-      ...places.map(({ cable }) => ['link', 'del', cable]),
+      ...attachments.map(({ namespace }) => ['netns', 'del', namespace]),
+      ...attachments.map(({ cable }) => ['link', 'del', cable]),
       ['link', 'del', this.#bridge],
     ];
   }
@@ -192,10 +196,10 @@ export class NetworkNamespaces {
     await tool('ip', 'link', 'add', this.#bridge, 'type', 'bridge');
     await tool('ip', 'addr', 'add', `${this.hostAddress}/24`, 'dev', this.#bridge);
     await tool('ip', 'link', 'set', this.#bridge, 'up');
-    for (const [id, place] of this.#places) await this.#connect(id, place);
+    for (const [id, attachment] of this.#attachments) await this.#connect(id, attachment);
   }
 
-  async #connect(id: string, { namespace, address, cable }: Place): Promise<void> {
+  async #connect(id: string, { namespace, address, cable }: Attachment): Promise<void> {
     await tool('ip', 'netns', 'add', namespace);
     const inner = ['peer', 'name', DEVICE, 'netns', namespace];
     await tool('ip', 'link', 'add', cable, 'type', 'veth', ...inner);
@@ -210,10 +214,10 @@ export class NetworkNamespaces {
     await tool(program, ...rest);
   }
 
-  #place(id: string): Place {
-    const place = this.#places.get(id);
-    if (place === undefined) throw new Error(`${id} is not on this switch`);
-    return place;
+  #attachment(id: string): Attachment {
+    const attachment = this.#attachments.get(id);
+    if (attachment === undefined) throw new Error(`${id} is not on this switch`);
+    return attachment;
   }
 }
 

@@ -45,7 +45,7 @@ export function planOf(options: PlanOptions): readonly PlannedFault[] {
   let at = between(random, ...options.gapMs);
   while (at < options.milliseconds) {
     const until = Math.min(at + between(random, ...options.lastsMs), options.milliseconds);
-    const fault = drawn(options, random, troubledAt(plan, at));
+    const fault = pickFault(options, random, troubledAt(plan, at));
     if (fault !== undefined) plan.push({ ...fault, at, until });
     at += between(random, ...options.gapMs);
   }
@@ -58,7 +58,7 @@ function troubledAt(plan: readonly PlannedFault[], at: number): ReadonlySet<stri
   return new Set(present.flatMap(({ nodes }) => nodes));
 }
 
-function drawn(
+function pickFault(
   { kinds, nodes, troubledMax }: PlanOptions,
   random: Random,
   troubled: ReadonlySet<string>,
@@ -67,13 +67,13 @@ function drawn(
     random,
     kinds.map((one) => [one, one.weight] as const),
   );
-  const well = shuffled(
+  const healthy = shuffled(
     nodes.filter((node) => !troubled.has(node)),
     random,
   );
   const wanted = SIZES[reach];
-  const isPossible = well.length >= wanted && troubled.size + wanted <= troubledMax;
-  return isPossible ? { kind, nodes: well.slice(0, wanted) } : undefined;
+  const isPossible = healthy.length >= wanted && troubled.size + wanted <= troubledMax;
+  return isPossible ? { kind, nodes: healthy.slice(0, wanted) } : undefined;
 }
 
 function shuffled(nodes: readonly string[], random: Random): readonly string[] {
@@ -117,11 +117,11 @@ export async function unleash(
   const reports: FaultReport[] = [];
   const one = async (planned: PlannedFault, before: readonly Promise<void>[]): Promise<void> => {
     await Promise.all(before);
-    if (!(await reached(planned.at, elapsed, signal))) return;
+    if (!(await waitUntil(planned.at, elapsed, signal))) return;
     const beganAt = elapsed();
     const until = beganAt + planned.until - planned.at;
-    const failure = await lived(faults[planned.kind], planned, () =>
-      reached(until, elapsed, signal),
+    const failure = await runFault(faults[planned.kind], planned, () =>
+      waitUntil(until, elapsed, signal),
     );
     const times = { beganAt, endedAt: elapsed() };
     const report = { ...planned, ...times, ...(failure === undefined ? {} : { failure }) };
@@ -142,7 +142,7 @@ export async function unleash(
 }
 
 /** Waits until time `at`. Returns false if the run is aborted first. */
-async function reached(
+async function waitUntil(
   at: number,
   elapsed: () => number,
   signal: AbortSignal | undefined,
@@ -155,7 +155,7 @@ async function reached(
   }
 }
 
-async function lived(
+async function runFault(
   begin: Begin | undefined,
   { kind, nodes }: PlannedFault,
   over: () => Promise<unknown>,

@@ -63,13 +63,13 @@ export function networkFaults(ways: Ways): Readonly<Record<string, Begin>> {
   /** Sets the conditions of the traffic between the given nodes and all others. */
   const around = async (
     some: readonly string[],
-    says: Condition,
-    hears: Condition,
+    outgoing: Condition,
+    incoming: Condition,
   ): Promise<void> => {
     for (const id of some)
       for (const other of ways.ids.filter((one) => !some.includes(one))) {
-        await ways.set(id, other, says);
-        await ways.set(other, id, hears);
+        await ways.set(id, other, outgoing);
+        await ways.set(other, id, incoming);
       }
   };
   return {

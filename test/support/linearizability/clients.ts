@@ -6,7 +6,13 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { between, type Random, seeded } from '../random.ts';
 import type { Asked, Recorder } from './history.ts';
-import { type Meaning, meaningOf, type Question, questionOf, SERVED } from './questions.ts';
+import {
+  type AttemptResult,
+  meaningOf,
+  type HttpRequest,
+  questionOf,
+  SERVED,
+} from './questions.ts';
 import { keysOf, pick, type Wisher, wisher } from './wishes.ts';
 
 export interface ClientOptions {
@@ -29,8 +35,8 @@ const ANSWER_MS_MAX = 3_000;
 /** Shorter than the client's timeout, so that the server can report an unknown outcome. */
 const SERVER_TIMEOUT = '2s';
 /** The base of the exponential backoff, which keeps retries from overloading the cluster. */
-const REST_MS = 25;
-const REST_MS_MAX = 800;
+const BACKOFF_MS = 25;
+const BACKOFF_MS_MAX = 800;
 
 export interface Tally {
   answered: number;
@@ -47,11 +53,11 @@ export class Clients {
   readonly #random: Random;
   readonly #slots: readonly string[];
   /** The generation of each slot. It advances when the slot's object has ended. */
-  readonly #lives = new Map<string, number>();
+  readonly #generations = new Map<string, number>();
   readonly #tally: Tally = { answered: 0, open: 0, nothing: new Map() };
   #loops: Promise<unknown> = Promise.resolve();
   #isStopping = false;
-  #drawn = 0;
+  #counter = 0;
 
   private constructor(options: ClientOptions) {
     this.#options = options;
@@ -64,7 +70,7 @@ export class Clients {
   static start(options: ClientOptions): Clients {
     const clients = new Clients(options);
     const names = Array.from({ length: options.clients }, (_, at) => `c${at + 1}`);
-    clients.#loops = Promise.all(names.map((name) => clients.#live(name)));
+    clients.#loops = Promise.all(names.map((name) => clients.#run(name)));
     // `stop` rethrows the error.
     clients.#loops.catch(() => undefined);
     return clients;
@@ -80,17 +86,17 @@ export class Clients {
     await this.#loops;
   }
 
-  async #live(client: string): Promise<void> {
+  async #run(client: string): Promise<void> {
     const wishers = new Map<string, Wisher>();
-    let setbacks = 0;
+    let failures = 0;
     while (!this.#isStopping) {
       const slot = pick(this.#random, this.#slots);
-      const key = `${slot}.${this.#lives.get(slot) ?? 0}`;
+      const key = `${slot}.${this.#generations.get(slot) ?? 0}`;
       const wishes = wishers.get(key) ?? this.#wisher(client, key);
       wishers.set(key, wishes);
-      const hasHeard = await this.#operate({ client, key, input: wishes.next() }, wishes);
-      setbacks = hasHeard ? 0 : setbacks + 1;
-      if (!hasHeard) await pause(restAfter(setbacks));
+      const isAnswered = await this.#operate({ client, key, input: wishes.next() }, wishes);
+      failures = isAnswered ? 0 : failures + 1;
+      if (!isAnswered) await pause(backoffMs(failures));
       await this.#rest();
     }
   }
@@ -106,48 +112,48 @@ export class Clients {
     wishes: Wisher,
   ): Promise<boolean> {
     const { recorder } = this.#options;
-    const question = questionOf(asked.key, asked.input);
-    const once = question.method === 'GET' ? undefined : randomUUID();
+    const request = questionOf(asked.key, asked.input);
+    const once = request.method === 'GET' ? undefined : randomUUID();
     const call = recorder.call({ ...asked, once });
-    const meaning = await this.#asked(question, { ...asked, once });
-    if (meaning.kind === 'answer') {
-      const { output, entry } = meaning;
+    const result = await this.#sendWithRetries(request, { ...asked, once });
+    if (result.kind === 'answer') {
+      const { output, entry } = result;
       recorder.answered(call, { ...output, ...(entry === undefined ? {} : { entry }) });
       this.#tally.answered += 1;
       this.#noteEnd(asked.key, output);
       wishes.heard(asked.input, output);
-    } else if (meaning.kind === 'nothing') {
+    } else if (result.kind === 'nothing') {
       recorder.withoutEffect(call);
-      this.#tally.nothing.set(meaning.code, (this.#tally.nothing.get(meaning.code) ?? 0) + 1);
+      this.#tally.nothing.set(result.code, (this.#tally.nothing.get(result.code) ?? 0) + 1);
     } else {
       this.#tally.open += 1;
       wishes.heard(asked.input, undefined);
     }
-    return meaning.kind === 'answer';
+    return result.kind === 'answer';
   }
 
   /** Sends the request until it gets a definite result or runs out of attempts. */
-  async #asked(question: Question, asked: Keyed): Promise<Meaning> {
+  async #sendWithRetries(request: HttpRequest, asked: Keyed): Promise<AttemptResult> {
     let isUnknown = false;
     let code = '';
     const attempts = 1 + between(this.#random, 0, RETRIES_MAX);
     for (let attempt = 1; attempt <= attempts; attempt += 1) {
-      const meaning = await this.#sent(question, asked);
-      if (meaning.kind === 'answer') return meaning;
-      ({ code } = meaning);
-      isUnknown ||= meaning.kind === 'unknown';
+      const result = await this.#send(request, asked);
+      if (result.kind === 'answer') return result;
+      ({ code } = result);
+      isUnknown ||= result.kind === 'unknown';
       if (this.#isStopping) break;
-      await pause(restAfter(attempt));
+      await pause(backoffMs(attempt));
     }
     // A write stays open if any attempt had an unknown outcome. A read never has an effect.
-    const isOpen = isUnknown && question.method !== 'GET';
+    const isOpen = isUnknown && request.method !== 'GET';
     return { kind: isOpen ? 'unknown' : 'nothing', code };
   }
 
-  async #sent(
-    { method, path, headers, body }: Question,
+  async #send(
+    { method, path, headers, body }: HttpRequest,
     { key, input, once }: Keyed,
-  ): Promise<Meaning> {
+  ): Promise<AttemptResult> {
     const urls = this.#options.urls();
     if (urls.length === 0) return { kind: 'nothing', code: 'nobody-serves' };
     const url = `${pick(this.#random, urls)}${path}`;
@@ -166,14 +172,14 @@ export class Clients {
         status: response.status,
         members: (await response.json()) as object,
       }))
-      .catch(broken);
+      .catch(classifyError);
     return 'kind' in reply ? reply : meaningOf(key, input, reply);
   }
 
   #noteEnd(key: string, output: { readonly kind?: string }): void {
     const [slot = '', life = ''] = key.split('.');
     if (output.kind === 'over' || output.kind === 'illegal')
-      this.#lives.set(slot, Number(life) + 1);
+      this.#generations.set(slot, Number(life) + 1);
   }
 
   #wisher(client: string, key: string): Wisher {
@@ -181,17 +187,17 @@ export class Clients {
       client,
       random: this.#random,
       leaseMs: this.#options.leaseMs,
-      fresh: () => (this.#drawn += 1),
+      fresh: () => (this.#counter += 1),
     });
   }
 }
 
-function restAfter(setbacks: number): number {
-  return Math.min(REST_MS_MAX, REST_MS * 2 ** setbacks);
+function backoffMs(failures: number): number {
+  return Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** failures);
 }
 
 /** Classifies a network error. Only a refused connection proves that the request had no effect. */
-function broken(error: unknown): Meaning {
+function classifyError(error: unknown): AttemptResult {
   const { cause } = error as { readonly cause?: { readonly code?: string } };
   const code = cause?.code ?? (error as Error).name;
   return code === 'ECONNREFUSED' ? { kind: 'nothing', code } : { kind: 'unknown', code };

@@ -19,11 +19,11 @@ export function findInversion(
     (one) => one.answer.kind === 'answered' && indexOf(one) !== undefined,
   );
   const ended = logged.toSorted((one, other) => answeredAt(one) - answeredAt(other));
-  let place = 0;
+  let position = 0;
   let highest: Operation | undefined;
   for (const later of logged.toSorted((one, other) => one.calledAt - other.calledAt)) {
-    for (; place < ended.length; place += 1) {
-      const next = ended[place] as Operation;
+    for (; position < ended.length; position += 1) {
+      const next = ended[position] as Operation;
       if (answeredAt(next) >= later.calledAt) break;
       if (highest === undefined || Number(indexOf(next)) > Number(indexOf(highest))) highest = next;
     }

@@ -14,7 +14,7 @@ import type { Named } from './models/grant.ts';
 import type { LockInput, LockOutput } from './models/lock.ts';
 import type { WorkInput, WorkOutput } from './models/work.ts';
 
-export interface Question {
+export interface HttpRequest {
   readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -41,14 +41,14 @@ export interface Members {
   readonly changed_index?: number;
 }
 
-export type Meaning =
+export type AttemptResult =
   /** `entry` is the operation's log index, if the response has one. */
   | { readonly kind: 'answer'; readonly output: object; readonly entry?: number }
   | { readonly kind: 'nothing'; readonly code: string }
   | { readonly kind: 'unknown'; readonly code: string };
 
-interface Door {
-  question(id: string, input: unknown): Question;
+interface Adapter {
+  request(id: string, input: unknown): HttpRequest;
   /** Returns undefined if the response is not valid for this input. */
   output(input: unknown, reply: Reply): object | undefined;
 }
@@ -68,8 +68,8 @@ const NOTHING: ReadonlySet<string> = new Set([
 const VALUE_BASE = 100_000;
 const TIMEOUT_SECONDS = 30 * 24 * 60 * 60;
 
-const LOCK_DOOR: Door = {
-  question: (id, input: LockInput) => {
+const LOCK_ADAPTER: Adapter = {
+  request: (id, input: LockInput) => {
     const path = `/v1/locks/${id}`;
     if (input.kind === 'read') return { method: 'GET', path };
     const { owner } = input;
@@ -98,8 +98,8 @@ const LOCK_DOOR: Door = {
   },
 };
 
-const WORK_DOOR: Door = {
-  question: (work_id, input: WorkInput) => {
+const WORK_ADAPTER: Adapter = {
+  request: (work_id, input: WorkInput) => {
     const path = `/v1/work/${work_id}`;
     if (input.kind === 'read') return { method: 'GET', path };
     if (input.kind === 'add') {
@@ -142,8 +142,8 @@ function standing(members: Members): WorkOutput | undefined {
   return { kind: 'held', started, holder: String(claimed_by), token: Number(token) };
 }
 
-const QUEUE_DOOR: Door = {
-  question: (id, input: GuardedInput) => {
+const QUEUE_ADAPTER: Adapter = {
+  request: (id, input: GuardedInput) => {
     const path = `/v1/queues/${id}`;
     if (input.kind === 'read') return { method: 'GET', path };
     return {
@@ -174,32 +174,32 @@ function named(holder: string | null | undefined, token: number | null | undefin
   return typeof holder === 'string' && typeof token === 'number' ? { holder, token } : null;
 }
 
-const DOORS: Readonly<Record<string, Door>> = {
-  lock: LOCK_DOOR,
-  work: WORK_DOOR,
-  queue: QUEUE_DOOR,
+const ADAPTERS: Readonly<Record<string, Adapter>> = {
+  lock: LOCK_ADAPTER,
+  work: WORK_ADAPTER,
+  queue: QUEUE_ADAPTER,
 };
 
 /** The kinds of objects that the service offers. It has no register. */
-export const SERVED: readonly string[] = Object.keys(DOORS);
+export const SERVED: readonly string[] = Object.keys(ADAPTERS);
 
-function doorOf(key: string): Door {
-  const door = DOORS[key.split('/')[0] ?? ''];
-  if (door === undefined) throw new Error(`the service has no ${key}`);
-  return door;
+function adapterOf(key: string): Adapter {
+  const adapter = ADAPTERS[key.split('/')[0] ?? ''];
+  if (adapter === undefined) throw new Error(`the service has no ${key}`);
+  return adapter;
 }
 
-export function questionOf(key: string, input: unknown): Question {
-  return doorOf(key).question(key.replace('/', ':'), input);
+export function questionOf(key: string, input: unknown): HttpRequest {
+  return adapterOf(key).request(key.replace('/', ':'), input);
 }
 
 /** Classifies a response. Throws if the API does not allow that response. */
-export function meaningOf(key: string, input: unknown, reply: Reply): Meaning {
+export function meaningOf(key: string, input: unknown, reply: Reply): AttemptResult {
   const { status, members } = reply;
   const { code = `status-${status}` } = members;
   if (NOTHING.has(code)) return { kind: 'nothing', code };
   if (status >= 500 || code.startsWith('idempotency-')) return { kind: 'unknown', code };
-  const output = doorOf(key).output(input, reply);
+  const output = adapterOf(key).output(input, reply);
   if (output === undefined)
     throw new Error(`${key}, ${JSON.stringify(input)}: ${JSON.stringify(reply)}`);
   // The index of a failed precondition is that of the last change, not of this entry.

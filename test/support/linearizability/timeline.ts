@@ -24,7 +24,7 @@ export interface Candidate extends Link {
   readonly operation: Operation;
   readonly number: number;
   /** The position of the call in the event sequence. */
-  readonly place: number;
+  readonly position: number;
   /** Undefined for an open operation. */
   readonly end: End | undefined;
 }
@@ -33,7 +33,7 @@ interface End extends Link {
   readonly kind: 'end';
   readonly operation: Operation;
   /** The position of the response in the event sequence. Set when the response is appended. */
-  place: number;
+  position: number;
 }
 
 type Node = Candidate | End;
@@ -72,9 +72,9 @@ export class Timeline {
 
   constructor(operations: readonly Operation[]) {
     const ends = new Map<number, End>();
-    for (const [place, { kind, operation }] of momentsOf(operations).entries()) {
-      if (kind === 'call') this.#call(operation, place, ends);
-      else this.#answer(operation, place, ends);
+    for (const [position, { kind, operation }] of momentsOf(operations).entries()) {
+      if (kind === 'call') this.#call(operation, position, ends);
+      else this.#answer(operation, position, ends);
     }
     this.#left = this.#answered.candidates;
   }
@@ -102,9 +102,9 @@ export class Timeline {
   *candidates(): Generator<Candidate> {
     let node = this.#answered.first;
     for (; node?.kind === 'candidate'; node = nextOf(node)) yield node;
-    const limit = node?.place ?? Number.POSITIVE_INFINITY;
+    const limit = node?.position ?? Number.POSITIVE_INFINITY;
     for (node = this.#open.first; node !== undefined; node = nextOf(node)) {
-      if (node.kind === 'end' || node.place > limit) return;
+      if (node.kind === 'end' || node.position > limit) return;
       yield node;
     }
   }
@@ -124,22 +124,22 @@ export class Timeline {
     relink(candidate);
   }
 
-  #call(operation: Operation, place: number, ends: Map<number, End>): void {
+  #call(operation: Operation, position: number, ends: Map<number, End>): void {
     const unlinked = { before: undefined, after: undefined };
     const isOpen = operation.answer.kind === 'open';
     const list = isOpen ? this.#open : this.#answered;
     const end: End | undefined = isOpen
       ? undefined
-      : { kind: 'end', operation, place: 0, ...unlinked };
+      : { kind: 'end', operation, position: 0, ...unlinked };
     if (end !== undefined) ends.set(operation.id, end);
     const number = list.candidates;
-    list.append({ kind: 'candidate', operation, number, place, end, ...unlinked });
+    list.append({ kind: 'candidate', operation, number, position, end, ...unlinked });
   }
 
-  #answer(operation: Operation, place: number, ends: ReadonlyMap<number, End>): void {
+  #answer(operation: Operation, position: number, ends: ReadonlyMap<number, End>): void {
     const end = ends.get(operation.id);
     if (end === undefined) throw new Error(`operation ${operation.id} ended before it began`);
-    end.place = place;
+    end.position = position;
     this.#answered.append(end);
   }
 }

@@ -26,7 +26,7 @@ export interface Violation {
 }
 
 /** The most open operations that a report shows. The newest are kept. */
-const OPEN_TOLD_MAX = 12;
+const OPEN_SHOWN_MAX = 12;
 
 export interface CheckOptions {
   /** The limit on model steps for each key. */
@@ -58,7 +58,7 @@ function explain(history: readonly Operation[], model: Model<unknown>): Violatio
   if (ending.kind === 'culprit') {
     const { culprit, possible, underWay } = ending;
     const since = possible.flatMap((possibility) => possibility.since ?? []);
-    const window = byCall([culprit, ...toldOf(underWay), ...since]);
+    const window = byCall([culprit, ...selectShown(underWay), ...since]);
     return { key: culprit.key, model, culprit, possible: distinct(possible, model), window };
   }
   const culprit = firstUnexplained(history, model);
@@ -66,10 +66,10 @@ function explain(history: readonly Operation[], model: Model<unknown>): Violatio
   return { key: culprit.key, model, culprit, possible: [], window };
 }
 
-function toldOf(underWay: readonly Operation[]): readonly Operation[] {
+function selectShown(underWay: readonly Operation[]): readonly Operation[] {
   const open = underWay.filter(({ answer }) => answer.kind === 'open');
   const answered = underWay.filter(({ answer }) => answer.kind === 'answered');
-  return [...answered, ...byCall(open).slice(-OPEN_TOLD_MAX)];
+  return [...answered, ...byCall(open).slice(-OPEN_SHOWN_MAX)];
 }
 
 function byCall(operations: readonly Operation[]): readonly Operation[] {
@@ -105,5 +105,5 @@ export function untilMoment(history: readonly Operation[], until: number): reado
 function concurrentWith(culprit: Operation, history: readonly Operation[]): readonly Operation[] {
   const isConcurrent = (one: Operation): boolean =>
     one.calledAt <= answeredAt(culprit) && answeredAt(one) >= culprit.calledAt;
-  return toldOf(history.filter((one) => one !== culprit && isConcurrent(one)));
+  return selectShown(history.filter((one) => one !== culprit && isConcurrent(one)));
 }

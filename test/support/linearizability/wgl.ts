@@ -148,7 +148,7 @@ class Search<State> {
   /** Options with a lower rank are tried first. */
   #rankOf({ candidate: { operation, end } }: Option<State>): number {
     if (end === undefined) return OPEN_RANK;
-    return this.#model.onlyLooked(operation) ? end.place - OPEN_RANK : end.place;
+    return this.#model.onlyLooked(operation) ? end.position - OPEN_RANK : end.position;
   }
 
   #isNew(name: number, highest: number): boolean {

@@ -249,7 +249,7 @@ const LIVE_PARTS: Target = {
 };
 
 /** Aims a takeover at a claim, with the claim's current token as `seen_token`. */
-function seeing({ rows, columns }: Target): Recipe['aim'] {
+function withSeenToken({ rows, columns }: Target): Recipe['aim'] {
   const seen = (machine: StateMachine): readonly Data[] =>
     rows(machine).map((row) => ({ ...row, seen_token: row['token'] }));
   return at({ rows: seen, columns: [...columns, 'seen_token'] });
@@ -304,7 +304,7 @@ const several = <Member>(member: fc.Arbitrary<Member>): fc.Arbitrary<Member[]> =
   fc.array(member, { minLength: 1, maxLength: 4 });
 
 /** Unwraps a list of `{ session }` objects into session ids. */
-function named({ sessions }: Data): readonly unknown[] {
+function sessionIds({ sessions }: Data): readonly unknown[] {
   return (sessions as readonly Data[]).map(({ session: name }) => name);
 }
 
@@ -342,7 +342,9 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   close_session: recipe({ which, session }, at(OPEN_SESSIONS)),
   close_idle_sessions: recipe(
     { sessions: several(fc.record({ which, session })) },
-    (machine, data) => ({ sessions: named(each('sessions', at(OPEN_SESSIONS))(machine, data)) }),
+    (machine, data) => ({
+      sessions: sessionIds(each('sessions', at(OPEN_SESSIONS))(machine, data)),
+    }),
   ),
 
   acquire_lock: recipe({
@@ -596,7 +598,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   assume_gate_leadership: recipe({ job_id: job, leader_id: node }),
   takeover_gate_leadership: recipe(
     { which, job_id: job, leader_id: node, seen_token: token },
-    seeing(claimsOf('gate_leader', ['job_id'])),
+    withSeenToken(claimsOf('gate_leader', ['job_id'])),
   ),
   release_gate_leadership: recipe(
     { which, job_id: job, token },
@@ -614,7 +616,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
       manager_id: node,
       seen_token: fc.constantFrom(null, 7),
     },
-    seeing(claimsOf('dc_manager', ['job_id', 'dc_id'])),
+    withSeenToken(claimsOf('dc_manager', ['job_id', 'dc_id'])),
   ),
   release_dc_managers: recipe({ job_id: job }),
   create_lease: recipe({
@@ -630,7 +632,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   create_job: recipe({ ...dcJob, confirmations: fc.constantFrom(0, 1, 2) }),
   track_remote_job: recipe(
     { ...dcJob, which, leader_id: node, seen_token: fc.constantFrom(null, 7) },
-    seeing(claimsOf('job_leader', ['job_id', 'dc_id'])),
+    withSeenToken(claimsOf('job_leader', ['job_id', 'dc_id'])),
   ),
   complete_job: recipe({ which, ...dcJob }, at(OPEN_JOBS)),
   register_workflow: recipe(
@@ -667,7 +669,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   assume_job_leadership: recipe({ which, ...dcJob, leader_id: node }, at(OPEN_JOBS)),
   takeover_job_leadership: recipe(
     { which, ...dcJob, leader_id: node, seen_token: token },
-    seeing(claimsOf('job_leader', ['job_id', 'dc_id'])),
+    withSeenToken(claimsOf('job_leader', ['job_id', 'dc_id'])),
   ),
   release_job_leadership: recipe(
     { which, ...dcJob, token },

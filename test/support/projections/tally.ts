@@ -32,7 +32,7 @@ type Facts =
 const NAMED = { name: z.string().default('t'), by: z.int().default(1) };
 
 /** Returns a cyclic object, which MessagePack cannot encode. */
-function endless(): unknown {
+function cyclicObject(): unknown {
   const ring: Record<string, unknown> = {};
   ring['self'] = ring;
   return ring;
@@ -110,7 +110,7 @@ export const tally = projection<Facts>({
       schema: z.object(NAMED),
       decide: (ctx, { name, by }) => {
         ctx.emit<Facts>({ type: 'tallied', name, by });
-        ctx.emit<Facts>({ type: 'tally_unwritable', how: endless() });
+        ctx.emit<Facts>({ type: 'tally_unwritable', how: cyclicObject() });
         return undefined;
       },
     }),

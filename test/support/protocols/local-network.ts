@@ -11,13 +11,13 @@ import {
 } from '../../../src/protocols/transport/network.ts';
 import { realClock } from '../../../src/base/real-clock.ts';
 
-interface Place {
+interface Endpoint {
   readonly identity: PeerIdentity;
   readonly events: NetworkEvents;
 }
 
 export class LocalNetworks {
-  readonly #places = new Map<string, Place>();
+  readonly #endpoints = new Map<string, Endpoint>();
   readonly #cut = new Set<string>();
   readonly #askers = new Set<() => void>();
   /** The number of messages sent, including dropped ones. */
@@ -25,8 +25,8 @@ export class LocalNetworks {
 
   join(identity: PeerIdentity, events: NetworkEvents): Network {
     const here = { identity, events };
-    this.#places.set(identity.nodeId, here);
-    for (const other of this.#places.values()) this.#greet(here, other);
+    this.#endpoints.set(identity.nodeId, here);
+    for (const other of this.#endpoints.values()) this.#greet(here, other);
     return new LocalNetwork(this, here, () => this.#leave(identity.nodeId));
   }
 
@@ -34,14 +34,14 @@ export class LocalNetworks {
   isolate(nodeId: string): void {
     this.#cut.add(nodeId);
     this.#failAskers();
-    for (const other of this.#places.keys()) this.#lose(nodeId, other);
+    for (const other of this.#endpoints.keys()) this.#lose(nodeId, other);
   }
 
   mend(nodeId: string): void {
     this.#cut.delete(nodeId);
-    const here = this.#places.get(nodeId);
+    const here = this.#endpoints.get(nodeId);
     if (here === undefined) return;
-    for (const other of this.#places.values()) this.#greet(here, other);
+    for (const other of this.#endpoints.values()) this.#greet(here, other);
   }
 
   /** `lost` rejects when the link between the nodes is cut. `leave` stops watching the link. */
@@ -56,17 +56,17 @@ export class LocalNetworks {
     return { lost, leave: () => this.#askers.delete(look) };
   }
 
-  reach(from: string, to: string): Place | undefined {
-    return this.#cut.has(from) || this.#cut.has(to) ? undefined : this.#places.get(to);
+  reach(from: string, to: string): Endpoint | undefined {
+    return this.#cut.has(from) || this.#cut.has(to) ? undefined : this.#endpoints.get(to);
   }
 
   others(nodeId: string): readonly string[] {
-    return [...this.#places.keys()].filter(
+    return [...this.#endpoints.keys()].filter(
       (id) => this.reach(nodeId, id) !== undefined && id !== nodeId,
     );
   }
 
-  #greet(here: Place, other: Place): void {
+  #greet(here: Endpoint, other: Endpoint): void {
     if (here === other || this.reach(here.identity.nodeId, other.identity.nodeId) === undefined)
       return;
     here.events.up(other.identity);
@@ -79,14 +79,14 @@ export class LocalNetworks {
 
   #lose(one: string, other: string): void {
     if (one === other) return;
-    this.#places.get(one)?.events.down(other, 'cut');
-    this.#places.get(other)?.events.down(one, 'cut');
+    this.#endpoints.get(one)?.events.down(other, 'cut');
+    this.#endpoints.get(other)?.events.down(one, 'cut');
   }
 
   #leave(nodeId: string): void {
-    this.#places.delete(nodeId);
+    this.#endpoints.delete(nodeId);
     this.#failAskers();
-    for (const { events } of this.#places.values()) events.down(nodeId, 'gone');
+    for (const { events } of this.#endpoints.values()) events.down(nodeId, 'gone');
   }
 }
 
@@ -101,10 +101,10 @@ function untilLate(to: string, within: number): { readonly late: Promise<never>;
 
 class LocalNetwork implements Network {
   readonly #networks: LocalNetworks;
-  readonly #here: Place;
+  readonly #here: Endpoint;
   readonly #leave: () => void;
 
-  constructor(networks: LocalNetworks, here: Place, leave: () => void) {
+  constructor(networks: LocalNetworks, here: Endpoint, leave: () => void) {
     this.#networks = networks;
     this.#here = here;
     this.#leave = leave;
@@ -126,13 +126,13 @@ class LocalNetwork implements Network {
     // Messages are not buffered.
   }
 
-  async ask(to: string, question: Uint8Array, within: number): Promise<Uint8Array> {
-    const place = this.#networks.reach(this.#id, to);
-    if (place === undefined) throw new NotSent(`no link to ${to}`);
+  async ask(to: string, request: Uint8Array, within: number): Promise<Uint8Array> {
+    const endpoint = this.#networks.reach(this.#id, to);
+    if (endpoint === undefined) throw new NotSent(`no link to ${to}`);
     const link = this.#networks.untilCut(this.#id, to);
     const time = untilLate(to, within);
     try {
-      const answer = place.events.request(this.#here.identity, Buffer.from(question));
+      const answer = endpoint.events.request(this.#here.identity, Buffer.from(request));
       return await Promise.race([answer, link.lost, time.late]);
     } finally {
       link.leave();
@@ -140,8 +140,8 @@ class LocalNetwork implements Network {
     }
   }
 
-  askAddress(address: string, question: Uint8Array, within: number): Promise<Uint8Array> {
-    return this.ask(address, question, within);
+  askAddress(address: string, request: Uint8Array, within: number): Promise<Uint8Array> {
+    return this.ask(address, request, within);
   }
 
   async transfer(
@@ -152,7 +152,7 @@ class LocalNetwork implements Network {
     const pieces = async function* (): AsyncGenerator<Buffer> {
       for await (const chunk of chunks) yield Buffer.from(chunk);
     };
-    return this.#place(to).events.transfer(this.#here.identity, Buffer.from(header), pieces());
+    return this.#endpoint(to).events.transfer(this.#here.identity, Buffer.from(header), pieces());
   }
 
   links(): readonly LinkStatus[] {
@@ -168,9 +168,9 @@ class LocalNetwork implements Network {
     return this.#here.identity.nodeId;
   }
 
-  #place(to: string): Place {
-    const place = this.#networks.reach(this.#id, to);
-    if (place === undefined) throw new LinkLost(`no link to ${to}`);
-    return place;
+  #endpoint(to: string): Endpoint {
+    const endpoint = this.#networks.reach(this.#id, to);
+    if (endpoint === undefined) throw new LinkLost(`no link to ${to}`);
+    return endpoint;
   }
 }

@@ -36,14 +36,14 @@ export class TalkingNode {
   readonly downs: string[];
   readonly errors: string[];
 
-  private constructor(nodeId: string, network: TcpNetwork, heard: Heard) {
+  private constructor(nodeId: string, network: TcpNetwork, recorded: EventLog) {
     this.nodeId = nodeId;
     this.network = network;
-    ({ messages: this.messages, ups: this.ups, downs: this.downs, errors: this.errors } = heard);
+    ({ messages: this.messages, ups: this.ups, downs: this.downs, errors: this.errors } = recorded);
   }
 
-  static async start(nodeId: string, wishes: Wishes = {}): Promise<TalkingNode> {
-    const heard: Heard = { messages: [], ups: [], downs: [], errors: [] };
+  static async start(nodeId: string, overrides: Wishes = {}): Promise<TalkingNode> {
+    const recorded: EventLog = { messages: [], ups: [], downs: [], errors: [] };
     const network = await TcpNetwork.start({
       storeId: `store of ${nodeId}`,
       clusterId: () => 'c',
@@ -52,13 +52,13 @@ export class TalkingNode {
       clock: realClock,
       random: Math.random,
       websocket: dialWebsocket,
-      onError: (error) => heard.errors.push(error.message),
-      ...wishes,
+      onError: (error) => recorded.errors.push(error.message),
+      ...overrides,
       nodeId,
-      events: { ...hearing(heard), ...wishes.events },
+      events: { ...recordEvents(recorded), ...overrides.events },
     });
     open.push(network);
-    return new TalkingNode(nodeId, network, heard);
+    return new TalkingNode(nodeId, network, recorded);
   }
 
   get address(): string {
@@ -83,23 +83,23 @@ export class TalkingNode {
   }
 }
 
-interface Heard {
+interface EventLog {
   readonly messages: string[];
   readonly ups: PeerIdentity[];
   readonly downs: string[];
   readonly errors: string[];
 }
 
-function hearing(heard: Heard): NetworkEvents {
+function recordEvents(recorded: EventLog): NetworkEvents {
   return {
-    message: (from, message) => heard.messages.push(`${from.nodeId}: ${String(message)}`),
+    message: (from, message) => recorded.messages.push(`${from.nodeId}: ${String(message)}`),
     request: async (from, question) => Buffer.from(`${from.nodeId} asked ${String(question)}`),
     transfer: async (_from, _header, chunks) => {
       let bytes = 0;
       for await (const chunk of chunks) bytes += chunk.length;
       return Buffer.from(`${bytes} bytes`);
     },
-    up: (peer) => heard.ups.push(peer),
-    down: (nodeId, reason) => heard.downs.push(`${nodeId}: ${reason}`),
+    up: (peer) => recorded.ups.push(peer),
+    down: (nodeId, reason) => recorded.downs.push(`${nodeId}: ${reason}`),
   };
 }

@@ -26,7 +26,7 @@ export class RawPeer {
   }
 
   /** Connects and performs the handshake. Throws if the handshake fails. */
-  static async connect(port: number, wishes: Partial<Hello> = {}): Promise<RawPeer> {
+  static async connect(port: number, overrides: Partial<Hello> = {}): Promise<RawPeer> {
     const socket = await dial(port);
     const own: Hello = {
       version: 1,
@@ -35,7 +35,7 @@ export class RawPeer {
       nonce: randomBytes(NONCE_BYTES),
       instance: randomBytes(INSTANCE_BYTES),
       identity: { nodeId: 'raw', storeId: 'store of raw', clusterId: 'c' },
-      ...wishes,
+      ...overrides,
     };
     const met = await performHandshake(socket, {
       side: 'dialler',

@@ -7,7 +7,7 @@ import type { Noise } from './raft-core/network.ts';
 export const CONSENSUS_CHOICES = [...CONSENSUS_MODES, 'mixed', 'etcd'] as const;
 export type ConsensusChoice = (typeof CONSENSUS_CHOICES)[number];
 
-export interface Happening<Fault extends string = string> {
+export interface ScheduledFault<Fault extends string = string> {
   readonly at: number;
   readonly fault: Fault;
   /** The leader at the time of the fault, or the index of a node. */
@@ -28,7 +28,7 @@ export interface PlanInCommon<Fault extends string = string> {
   readonly noise: Noise;
   /** Default: `raft`. */
   readonly consensus?: ConsensusChoice | undefined;
-  readonly happenings: readonly Happening<Fault>[];
+  readonly happenings: readonly ScheduledFault<Fault>[];
 }
 
 /** Fixes parts of a plan. The seed decides the rest. */
@@ -45,7 +45,7 @@ export interface Wanted<Fault extends string = string> {
 type Size = Pick<PlanInCommon, 'voters' | 'spares'>;
 
 /** With a fixed number of nodes, spares never reduce the voters below this count. */
-const VOTERS_RATHER = 3;
+const PREFERRED_VOTERS = 3;
 
 /** Returns the enabled fault kinds. Each kind is chosen with its own random stream. */
 export function faultsOf<Fault extends string>(
@@ -61,7 +61,7 @@ export function faultsOf<Fault extends string>(
 /** Splits the nodes into voters and spares. */
 export function sizeOf({ nodes, voters }: Wanted, drawn: Size): Size {
   if (nodes === undefined) return { voters: voters ?? drawn.voters, spares: drawn.spares };
-  const spares = Math.min(drawn.spares, Math.max(0, nodes - (voters ?? VOTERS_RATHER)));
+  const spares = Math.min(drawn.spares, Math.max(0, nodes - (voters ?? PREFERRED_VOTERS)));
   return { voters: nodes - spares, spares };
 }
 

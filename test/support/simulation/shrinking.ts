@@ -2,7 +2,7 @@
  * Shrinks a failing plan to fewer faults, better links, fewer nodes and a shorter run, as long as it breaks the same
  * law. Random streams are independent, so the rest of the run stays mostly the same.
  */
-import type { Happening, PlanInCommon } from './plan-in-common.ts';
+import type { ScheduledFault, PlanInCommon } from './plan-in-common.ts';
 import { QUIET } from './raft-core/network.ts';
 
 interface Violated {
@@ -51,7 +51,7 @@ export function* smallerInCommon<Plan extends PlanInCommon>(
   plan: Plan,
   shortest: number,
 ): Generator<Plan> {
-  yield* fewerHappenings(plan);
+  yield* fewerFaults(plan);
   const { noise, voters, spares, clients, milliseconds } = plan;
   if (noise !== QUIET) yield { ...plan, noise: QUIET };
   if (noise.loss > 0) yield { ...plan, noise: { ...noise, loss: 0 } };
@@ -70,9 +70,9 @@ export function* smallerInCommon<Plan extends PlanInCommon>(
     };
 }
 
-function* fewerHappenings<Plan extends PlanInCommon>(plan: Plan): Generator<Plan> {
+function* fewerFaults<Plan extends PlanInCommon>(plan: Plan): Generator<Plan> {
   const { happenings } = plan;
-  const without = (from: number, count: number): readonly Happening[] =>
+  const without = (from: number, count: number): readonly ScheduledFault[] =>
     happenings.filter((_, at) => at < from || at >= from + count);
   for (let size = happenings.length; size >= 1; size = Math.floor(size / 2))
     for (let from = 0; from < happenings.length; from += size)

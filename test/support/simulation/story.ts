@@ -17,7 +17,7 @@ export class Figures {
 }
 
 /** At this length, the older half of the lines is dropped. */
-const LINES_MOST = 200_000;
+const LINES_MAX = 200_000;
 
 export class Story {
   readonly figures = new Figures();
@@ -41,7 +41,7 @@ export class Story {
 
   note(at: number, text: () => string): void {
     if (!this.#isRecorded) return;
-    if (this.lines.length >= LINES_MOST) this.lines.splice(0, LINES_MOST / 2);
+    if (this.lines.length >= LINES_MAX) this.lines.splice(0, LINES_MAX / 2);
     this.lines.push(`${at.toFixed(2).padStart(9)}  ${text()}`);
   }
 }

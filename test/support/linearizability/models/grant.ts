@@ -23,12 +23,12 @@ export interface Grant {
 /** How early a lease may expire because of clock skew, in microseconds. */
 const CLOCK_SLACK = 2_000_000;
 
-export function sureUntil(operation: Operation, leaseMs: number): number {
+export function earliestExpiry(operation: Operation, leaseMs: number): number {
   return operation.calledAt + leaseMs * 1000 - CLOCK_SLACK;
 }
 
 /** Reports whether the grant may have expired before the operation completed. */
-export function mayBeVoid(grant: Grant, operation: Operation): boolean {
+export function mayHaveExpired(grant: Grant, operation: Operation): boolean {
   return answeredAt(operation) >= grant.until;
 }
 
@@ -38,7 +38,7 @@ export function tokenKnown(grant: Grant, floor: number): number {
 }
 
 /** Returns the grant with the observed token, or undefined if the grant cannot have that token. */
-export function identified(grant: Grant, token: number, floor: number): Grant | undefined {
+export function withToken(grant: Grant, token: number, floor: number): Grant | undefined {
   if (grant.token !== null) return grant.token === token ? grant : undefined;
   return token > floor ? { ...grant, token } : undefined;
 }
@@ -54,7 +54,7 @@ type Naming =
   | { readonly kind: 'stale' | 'seen'; readonly held: Named | null };
 
 /** Reports whether a response has a token that is outdated, given that `known` was already issued. */
-export function namesPast(output: { readonly kind: string }, known: number): boolean {
+export function hasOutdatedToken(output: { readonly kind: string }, known: number): boolean {
   const { kind } = output;
   if (kind === 'granted') return (output as Naming & { kind: 'granted' }).token <= known;
   const named = namedIn(output as Naming);

@@ -14,11 +14,11 @@ import type { Model } from '../model.ts';
 import {
   describeGrant,
   type Grant,
-  identified,
-  mayBeVoid,
+  withToken,
+  mayHaveExpired,
   type Named,
-  namesPast,
-  sureUntil,
+  hasOutdatedToken,
+  earliestExpiry,
   tokenKnown,
 } from './grant.ts';
 
@@ -60,7 +60,7 @@ const RULES: { readonly [Kind in LockInput['kind']]: Rule<Kind> } = {
     const { owner, lease_ms } = input;
     const output = outputOf(operation);
     const isTaken = grant !== undefined && grant.holder !== owner;
-    const until = sureUntil(operation, lease_ms);
+    const until = earliestExpiry(operation, lease_ms);
     const known = grant === undefined ? floor : tokenKnown(grant, floor);
     if (output === undefined)
       return isTaken ? [state] : [{ grant: { holder: owner, token: null, until }, floor: known }];
@@ -70,7 +70,7 @@ const RULES: { readonly [Kind in LockInput['kind']]: Rule<Kind> } = {
   },
   renew: (state, input, operation) =>
     held(state, input, operation, (grant) => {
-      const until = Math.max(grant.until, sureUntil(operation, input.lease_ms));
+      const until = Math.max(grant.until, earliestExpiry(operation, input.lease_ms));
       return { ...state, grant: { ...grant, until } };
     }),
   release: (state, input, operation) =>
@@ -94,7 +94,7 @@ function held(
 ): readonly LockState[] {
   const output = outputOf(operation);
   const grant = state.grant?.holder === owner ? state.grant : undefined;
-  const own = grant && identified(grant, token, state.floor);
+  const own = grant && withToken(grant, token, state.floor);
   if (output === undefined) return own === undefined ? [state] : [changed(own), state];
   if (output.kind === 'done') return own === undefined ? [] : [changed(own)];
   if (output.kind !== 'stale') return [];
@@ -106,7 +106,7 @@ function held(
 function seen(state: LockState, named: Named | null): readonly LockState[] {
   if (named === null) return state.grant === undefined ? [state] : [];
   if (state.grant?.holder !== named.holder) return [];
-  const grant = identified(state.grant, named.token, state.floor);
+  const grant = withToken(state.grant, named.token, state.floor);
   return grant === undefined ? [] : [{ ...state, grant }];
 }
 
@@ -115,13 +115,13 @@ function outputOf({ answer }: LockOperation): LockOutput | undefined {
 }
 
 /** Returns the state, plus the state after expiry if the lease may have ended. */
-function standings(state: LockState, operation: LockOperation): readonly LockState[] {
+function withExpiry(state: LockState, operation: LockOperation): readonly LockState[] {
   const { grant, floor } = state;
-  if (grant === undefined || !mayBeVoid(grant, operation)) return [state];
+  if (grant === undefined || !mayHaveExpired(grant, operation)) return [state];
   return [state, { grant: undefined, floor: tokenKnown(grant, floor) }];
 }
 
-function ruled<Kind extends LockInput['kind']>(
+function applyRule<Kind extends LockInput['kind']>(
   state: LockState,
   input: Asked<Kind>,
   operation: LockOperation,
@@ -133,10 +133,12 @@ function ruled<Kind extends LockInput['kind']>(
 export const LOCK: Model<LockState, LockInput, LockOutput> = {
   initial: { grant: undefined, floor: 0 },
   step: (state, operation) =>
-    standings(state, operation).flatMap((standing) => ruled(standing, operation.input, operation)),
+    withExpiry(state, operation).flatMap((standing) =>
+      applyRule(standing, operation.input, operation),
+    ),
   isLost: ({ grant, floor }, { answer }) =>
     answer.kind === 'answered' &&
-    namesPast(answer.output, grant === undefined ? floor : tokenKnown(grant, floor)),
+    hasOutdatedToken(answer.output, grant === undefined ? floor : tokenKnown(grant, floor)),
   onlyLooked: ({ answer }) =>
     answer.kind === 'answered' && ['refused', 'stale', 'seen'].includes(answer.output.kind),
   describe: ({ grant, floor }) =>
@@ -149,10 +151,10 @@ export const LOCK: Model<LockState, LockInput, LockOutput> = {
   hear: (output) => {
     if (output.kind === 'granted') return `granted token ${output.token}`;
     if (output.kind === 'done') return 'done';
-    return `${output.kind}: ${tellNamed(output.kind === 'refused' ? output : output.held)}`;
+    return `${output.kind}: ${formatOwnership(output.kind === 'refused' ? output : output.held)}`;
   },
 };
 
-function tellNamed(named: Named | null): string {
+function formatOwnership(named: Named | null): string {
   return named === null ? 'nobody holds it' : `held by ${named.holder}, token ${named.token}`;
 }

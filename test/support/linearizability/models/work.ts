@@ -17,28 +17,28 @@ import type { Model } from '../model.ts';
 import {
   describeGrant,
   type Grant,
-  identified,
-  mayBeVoid,
+  withToken,
+  mayHaveExpired,
   type Named,
-  namesPast,
-  sureUntil,
+  hasOutdatedToken,
+  earliestExpiry,
   tokenKnown,
 } from './grant.ts';
 
 /** The status that each action of the holder leads to. */
-const WORDS = {
+const ACTIONS = {
   start: 'started',
   release: 'waiting',
   complete: 'completed',
   fail: 'failed',
 } as const;
-type Word = keyof typeof WORDS;
+type Action = keyof typeof ACTIONS;
 type Over = 'completed' | 'failed';
 
 export type WorkInput =
   | { readonly kind: 'add' }
   | { readonly kind: 'claim'; readonly node: string; readonly lease_ms: number }
-  | { readonly kind: Word; readonly token: number }
+  | { readonly kind: Action; readonly token: number }
   | { readonly kind: 'read' };
 
 export type WorkOutput =
@@ -74,12 +74,12 @@ type Held = Extract<WorkState, { readonly kind: 'held' }>;
 
 type WorkOperation = Operation<WorkInput, WorkOutput>;
 
-function ruled(state: WorkState, operation: WorkOperation): readonly WorkState[] {
+function applyRule(state: WorkState, operation: WorkOperation): readonly WorkState[] {
   const { input } = operation;
   if (input.kind === 'add') return added(state, outputOf(operation));
   if (input.kind === 'read') return read(state, outputOf(operation));
   if (input.kind === 'claim') return claimed(state, input, operation);
-  return said(state, input, outputOf(operation));
+  return applyAction(state, input, outputOf(operation));
 }
 
 function added(state: WorkState, output: WorkOutput | undefined): readonly WorkState[] {
@@ -98,16 +98,16 @@ function claimed(
   if (state.kind !== 'waiting') return output === undefined ? [state] : [];
   const token = output?.token ?? null;
   if (token !== null && token <= state.floor) return [];
-  const grant = { holder: node, token, until: sureUntil(operation, lease_ms) };
+  const grant = { holder: node, token, until: earliestExpiry(operation, lease_ms) };
   return [{ kind: 'held', grant, floor: state.floor, started: false }];
 }
 
-function said(
+function applyAction(
   state: WorkState,
-  { kind, token }: { readonly kind: Word; readonly token: number },
+  { kind, token }: { readonly kind: Action; readonly token: number },
   output: WorkOutput | undefined,
 ): readonly WorkState[] {
-  const grant = state.kind === 'held' ? identified(state.grant, token, state.floor) : undefined;
+  const grant = state.kind === 'held' ? withToken(state.grant, token, state.floor) : undefined;
   const own = grant && state.kind === 'held' ? { ...state, grant } : undefined;
   const led = own === undefined ? undefined : leadsTo(own, kind);
   if (output === undefined) return led === undefined ? [state] : [led, state];
@@ -120,8 +120,8 @@ function said(
 }
 
 /** Returns the state after the holder's action, or undefined if the action is not allowed. */
-function leadsTo({ grant, floor, ...rest }: Held, word: Word): WorkState | undefined {
-  const status = WORDS[word];
+function leadsTo({ grant, floor, ...rest }: Held, action: Action): WorkState | undefined {
+  const status = ACTIONS[action];
   if (status === 'started')
     return rest.started ? undefined : { ...rest, grant, floor, started: true };
   if (status === 'waiting') return { kind: 'waiting', floor: tokenKnown(grant, floor) };
@@ -144,7 +144,7 @@ function observed(state: WorkState, output: WorkOutput): readonly WorkState[] {
 
 function seenHeld(state: Held, { holder, token }: Named): readonly WorkState[] {
   if (state.grant.holder !== holder) return [];
-  const grant = identified(state.grant, token, state.floor);
+  const grant = withToken(state.grant, token, state.floor);
   return grant === undefined ? [] : [{ ...state, grant }];
 }
 
@@ -153,19 +153,22 @@ function outputOf({ answer }: WorkOperation): WorkOutput | undefined {
 }
 
 /** Returns the state, plus the state after expiry if the lease may have ended. */
-function standings(state: WorkState, operation: WorkOperation): readonly WorkState[] {
-  if (state.kind !== 'held' || !mayBeVoid(state.grant, operation)) return [state];
+function withExpiry(state: WorkState, operation: WorkOperation): readonly WorkState[] {
+  if (state.kind !== 'held' || !mayHaveExpired(state.grant, operation)) return [state];
   return [state, { kind: 'waiting', floor: tokenKnown(state.grant, state.floor) }];
 }
 
 export const WORK: Model<WorkState, WorkInput, WorkOutput> = {
   initial: { kind: 'missing' },
   step: (state, operation) =>
-    standings(state, operation).flatMap((standing) => ruled(standing, operation)),
+    withExpiry(state, operation).flatMap((standing) => applyRule(standing, operation)),
   isLost: (state, { answer }) => {
     if (answer.kind === 'open' || !('floor' in state)) return false;
     const { floor } = state;
-    return namesPast(answer.output, state.kind === 'held' ? tokenKnown(state.grant, floor) : floor);
+    return hasOutdatedToken(
+      answer.output,
+      state.kind === 'held' ? tokenKnown(state.grant, floor) : floor,
+    );
   },
   onlyLooked: ({ answer }) =>
     answer.kind === 'answered' && !['added', 'granted', 'done'].includes(answer.output.kind),

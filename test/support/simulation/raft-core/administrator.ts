@@ -8,37 +8,37 @@ import {
   VOTERS_MAX,
 } from '../../../../src/protocols/raft/core/configuration.ts';
 import type { RequestResult, WantedMembers } from '../../../../src/protocols/raft/core/input.ts';
-import type { Asked } from './asked.ts';
+import type { CoreRequest } from './request.ts';
 import { Chance } from './chance.ts';
 import type { Host } from './host.ts';
 import type { Cluster } from './cluster.ts';
 
-const LOOKS_EVERY_MS = 60;
-const PATIENCE_MS = 1_500;
-const VOTERS_MOST = 5;
+const POLL_MS = 60;
+const TIMEOUT_MS = 1_500;
+const TARGET_VOTERS_MAX = 5;
 
 export class Administrator {
   readonly #cluster: Cluster;
   #voters: ReadonlySet<string>;
   #learners: ReadonlySet<string> = new Set();
-  #pending: Asked | undefined;
+  #pending: CoreRequest | undefined;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     const { hosts, plan } = cluster;
     this.#voters = new Set(hosts.slice(0, plan.voters).map(({ id }) => id));
-    this.#look();
+    this.#poll();
   }
 
   /** Picks a new random target membership. */
-  wish(draw: number): void {
+  changeMembers(draw: number): void {
     const chance = new Chance(draw);
     const ids = this.#cluster.hosts.map(({ id }) => id);
     const shuffled = ids
       .map((id) => ({ id, place: chance.unit() }))
       .sort((one, other) => one.place - other.place)
       .map(({ id }) => id);
-    const voters = chance.whole(1, Math.min(VOTERS_MOST, shuffled.length));
+    const voters = chance.whole(1, Math.min(TARGET_VOTERS_MAX, shuffled.length));
     const learners = chance.below(3);
     this.#voters = new Set(shuffled.slice(0, voters));
     this.#learners = new Set(shuffled.slice(voters, voters + learners));
@@ -48,7 +48,7 @@ export class Administrator {
   }
 
   /** Reports whether the configuration has exactly the target nodes, with their current stores. */
-  content(configuration: Configuration): boolean {
+  isTarget(configuration: Configuration): boolean {
     const wanted = this.#wanted(configuration);
     return (
       configuration.outgoing.length === 0 &&
@@ -63,25 +63,24 @@ export class Administrator {
     return this.#pending !== undefined;
   }
 
-  settled(asked: Asked, settled: RequestResult): void {
+  settled(asked: CoreRequest, settled: RequestResult): void {
     if (asked !== this.#pending) return;
     this.#pending = undefined;
     this.#cluster.note(() => `change ${asked.id}: ${JSON.stringify(settled)}`);
   }
 
-  #look(): void {
-    this.#cluster.scheduler.after(LOOKS_EVERY_MS, () => this.#look());
+  #poll(): void {
+    this.#cluster.scheduler.after(POLL_MS, () => this.#poll());
     const { leader, scheduler } = this.#cluster;
     const pending = this.#pending;
-    if (pending !== undefined && scheduler.now - pending.at > PATIENCE_MS)
-      this.#pending = undefined;
+    if (pending !== undefined && scheduler.now - pending.at > TIMEOUT_MS) this.#pending = undefined;
     if (pending?.outcome !== undefined) this.#pending = undefined;
-    if (leader?.running === true && this.#pending === undefined) this.#improve(leader);
+    if (leader?.running === true && this.#pending === undefined) this.#proposeChange(leader);
   }
 
-  #improve(leader: Host): void {
+  #proposeChange(leader: Host): void {
     const { configuration } = leader.status;
-    if (configuration.outgoing.length > 0 || this.content(configuration)) return;
+    if (configuration.outgoing.length > 0 || this.isTarget(configuration)) return;
     const wanted = this.#wanted(configuration);
     if (wanted.voters.length === 0) return;
     this.#pending = this.#cluster.ask(leader, 'change', 0);

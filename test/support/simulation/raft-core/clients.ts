@@ -3,18 +3,18 @@
  * too. After a timeout it picks a node again; the abandoned request may still be settled later.
  */
 import type { RequestResult } from '../../../../src/protocols/raft/core/input.ts';
-import type { Asked } from './asked.ts';
+import type { CoreRequest } from './request.ts';
 import type { Chance } from './chance.ts';
 import type { Host } from './host.ts';
 import type { HostState } from './host-state.ts';
 import type { Cluster } from './cluster.ts';
 
-const PATIENCE_MS = 700;
+const TIMEOUT_MS = 700;
 const THINKING_MS = 25;
 /** The probability that a client stays with the node that responded. */
-const FAITHFUL = 0.9;
-const WRITES_MOST = 4;
-const PADDING_MOST = 60;
+const STAY_PROBABILITY = 0.9;
+const WRITES_MAX = 4;
+const PADDING_MAX = 60;
 /** The padding of an occasional large frame. */
 const LARGE_BYTES = 600;
 
@@ -24,14 +24,14 @@ export class Clients {
   /** The callbacks of waiting clients, by request id. */
   readonly #waiting = new Map<number, (served: boolean) => void>();
   /** Reads that wait for their host to apply `index`. */
-  readonly #reading: { readonly asked: Asked; readonly index: number }[] = [];
+  readonly #reading: { readonly asked: CoreRequest; readonly index: number }[] = [];
   #stopped = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#chance = cluster.chance.named('clients');
     for (let client = 0; client < cluster.plan.clients; client += 1)
-      cluster.scheduler.after(this.#chance.between(0, 200), () => this.#act(this.#somebody()));
+      cluster.scheduler.after(this.#chance.between(0, 200), () => this.#act(this.#pickHost()));
   }
 
   /** Stops new requests. */
@@ -40,14 +40,14 @@ export class Clients {
   }
 
   /** Starts a read. `answered` receives true if the read was served, and false if it was refused. */
-  read(host: Host, answered: (served: boolean) => void): Asked {
+  read(host: Host, answered: (served: boolean) => void): CoreRequest {
     const asked = this.#cluster.ask(host, 'read', 0);
     this.#waiting.set(asked.id, answered);
     host.tell({ kind: 'read', id: asked.id });
     return asked;
   }
 
-  settled(asked: Asked, settled: RequestResult): void {
+  settled(asked: CoreRequest, settled: RequestResult): void {
     if (settled.kind !== 'readable') {
       this.#free(asked, false);
       return;
@@ -73,7 +73,7 @@ export class Clients {
       if (this.#reading[at]!.asked.host === host) this.#reading.splice(at, 1);
   }
 
-  #free(asked: Asked, served: boolean): void {
+  #free(asked: CoreRequest, served: boolean): void {
     const next = this.#waiting.get(asked.id);
     this.#waiting.delete(asked.id);
     next?.(served);
@@ -85,18 +85,18 @@ export class Clients {
     const next = (served = true): void => {
       if (!free) return;
       free = false;
-      const then = served && this.#chance.happens(FAITHFUL) ? host : this.#somebody();
+      const then = served && this.#chance.happens(STAY_PROBABILITY) ? host : this.#pickHost();
       this.#cluster.scheduler.after(this.#chance.between(0, THINKING_MS), () => this.#act(then));
     };
-    this.#cluster.scheduler.after(PATIENCE_MS, () => next(false));
+    this.#cluster.scheduler.after(TIMEOUT_MS, () => next(false));
     if (!host.up) return;
     if (this.#chance.happens(0.3)) this.read(host, next);
     else this.#write(host, next);
   }
 
   #write(host: Host, next: (served?: boolean) => void): void {
-    const count = this.#chance.happens(0.3) ? this.#chance.whole(2, WRITES_MOST) : 1;
-    const padding = this.#chance.happens(0.05) ? LARGE_BYTES : this.#chance.below(PADDING_MOST);
+    const count = this.#chance.happens(0.3) ? this.#chance.whole(2, WRITES_MAX) : 1;
+    const padding = this.#chance.happens(0.05) ? LARGE_BYTES : this.#chance.below(PADDING_MAX);
     // A refused batch is settled synchronously, so check the outcome before waiting.
     const asked = this.#cluster.write(host, count, padding);
     const last = asked.at(-1)!;
@@ -104,7 +104,7 @@ export class Clients {
     else next(last.outcome === 'committed');
   }
 
-  #somebody(): Host {
+  #pickHost(): Host {
     const { leader, hosts } = this.#cluster;
     return leader !== undefined && this.#chance.happens(0.8) ? leader : this.#chance.pick(hosts);
   }

@@ -2,7 +2,7 @@
 import type { Configuration } from '../../../../src/protocols/raft/core/configuration.ts';
 import type { Input, RequestResult } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
-import type { Asked, AskedKind } from './asked.ts';
+import type { CoreRequest, RequestKind } from './request.ts';
 import { Chance } from './chance.ts';
 import { Chronicle } from './chronicle.ts';
 import type { CoreMaker } from './core-under-test.ts';
@@ -27,7 +27,7 @@ export abstract class Cluster implements HostContext {
   readonly network: SimulatedNetwork;
   readonly laws: Laws;
   readonly story: CoreStory;
-  readonly asked = new Map<number, Asked>();
+  readonly asked = new Map<number, CoreRequest>();
   /** The total number of steps of all cores. */
   steps = 0;
   #lastId = 0;
@@ -58,7 +58,7 @@ export abstract class Cluster implements HostContext {
   /** Called after a host has applied entries. */
   abstract applied(host: Host): void;
   /** Passes the result of a request to the actor that made it. */
-  protected abstract respond(asked: Asked, settled: RequestResult): void;
+  protected abstract respond(asked: CoreRequest, settled: RequestResult): void;
   /** Called when a message arrives at a host that is down. */
   protected abstract undeliverable(message: Message): void;
 
@@ -78,9 +78,9 @@ export abstract class Cluster implements HostContext {
   }
 
   /** Registers a request under a new id. The caller sends it to the host. */
-  ask(host: Host, kind: AskedKind, number: number): Asked {
+  ask(host: Host, kind: RequestKind, number: number): CoreRequest {
     this.#lastId += 1;
-    const asked: Asked = {
+    const asked: CoreRequest = {
       id: this.#lastId,
       kind,
       host,
@@ -94,7 +94,7 @@ export abstract class Cluster implements HostContext {
     return asked;
   }
 
-  write(host: Host, count: number, padding: number): readonly Asked[] {
+  write(host: Host, count: number, padding: number): readonly CoreRequest[] {
     const asked = Array.from({ length: count }, () =>
       this.ask(host, 'write', this.numbering.next()),
     );

@@ -26,12 +26,12 @@ export type DiskState =
   /** The next sync fails. */
   | { readonly kind: 'failing' };
 
-interface UnderWay {
+interface PendingWrite {
   readonly write: Write;
   readonly snapshot: Snapshot | undefined;
 }
 
-export interface DiskAnswers {
+export interface DiskCallbacks {
   persisted(writes: readonly Write[]): void;
   failed(): void;
 }
@@ -41,12 +41,12 @@ export class SimulatedDisk {
   /** The log with all issued writes, including those that are not durable yet. */
   readonly issued: LogImage;
   #state: DiskState;
-  #underWay: UnderWay[] = [];
+  #pending: PendingWrite[] = [];
   #syncing = false;
   #doomed = false;
   readonly #scheduler: Scheduler;
   readonly #chance: Chance;
-  readonly #answers: DiskAnswers;
+  readonly #answers: DiskCallbacks;
   #powered = true;
 
   constructor(parts: {
@@ -54,7 +54,7 @@ export class SimulatedDisk {
     readonly state: DiskState;
     readonly scheduler: Scheduler;
     readonly chance: Chance;
-    readonly answers: DiskAnswers;
+    readonly answers: DiskCallbacks;
   }) {
     this.durable = parts.image;
     this.issued = parts.image.copy();
@@ -71,7 +71,7 @@ export class SimulatedDisk {
 
   append(write: Write, snapshot: Snapshot | undefined): void {
     this.issued.put(write, snapshot);
-    this.#underWay.push({ write, snapshot });
+    this.#pending.push({ write, snapshot });
     this.#begin();
   }
 
@@ -94,10 +94,10 @@ export class SimulatedDisk {
   /** Keeps a random prefix of the pending writes, and returns the log that survives. */
   cutPower(): LogImage {
     this.#powered = false;
-    const there = this.#chance.below(this.#underWay.length + 1);
-    for (const { write, snapshot } of this.#underWay.slice(0, there))
+    const there = this.#chance.below(this.#pending.length + 1);
+    for (const { write, snapshot } of this.#pending.slice(0, there))
       this.durable.put(write, snapshot);
-    const next = this.#underWay[there];
+    const next = this.#pending[there];
     if (next !== undefined && next.snapshot === undefined) this.#tear(next.write);
     return this.durable;
   }
@@ -115,7 +115,7 @@ export class SimulatedDisk {
   }
 
   #begin(): void {
-    if (this.#syncing || this.#underWay.length === 0 || this.#state.kind === 'hung') return;
+    if (this.#syncing || this.#pending.length === 0 || this.#state.kind === 'hung') return;
     this.#syncing = true;
     if (this.#state.kind === 'failing') {
       this.#doomed = true;
@@ -125,15 +125,15 @@ export class SimulatedDisk {
     const { least, most } = this.#state.latency;
     // A sync usually covers all pending writes, and sometimes only a prefix.
     const covered = this.#chance.happens(0.8)
-      ? this.#underWay.length
-      : this.#chance.whole(1, this.#underWay.length);
+      ? this.#pending.length
+      : this.#chance.whole(1, this.#pending.length);
     this.#scheduler.after(this.#chance.between(least, most), () => this.#end(covered));
   }
 
   #end(covered: number): void {
     if (!this.#powered) return;
     this.#syncing = false;
-    const safe = this.#underWay.splice(0, covered);
+    const safe = this.#pending.splice(0, covered);
     for (const { write, snapshot } of safe) this.durable.put(write, snapshot);
     this.#begin();
     this.#answers.persisted(safe.map(({ write }) => write));

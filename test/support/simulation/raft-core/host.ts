@@ -42,9 +42,9 @@ const TICK_MS = 10;
 /** The longest delay before the applied index is reported to the core. */
 const APPLYING_MS = 3;
 /** The number of received snapshots that a host keeps. */
-const RECEIVED_MOST = 4;
+const RECEIVED_MAX = 4;
 /** The most entries that compaction keeps below a snapshot. */
-const TRAILING_MOST = 10;
+const TRAILING_MAX = 10;
 
 /** The status of a host that is down. */
 const DOWN: CoreStatus = {
@@ -209,7 +209,7 @@ export class Host implements HostState {
     from: { readonly id: string; readonly store: string; readonly term: number },
   ): void {
     this.#whenRunning(() => {
-      this.#received = [...this.#received.slice(1 - RECEIVED_MOST), snapshot];
+      this.#received = [...this.#received.slice(1 - RECEIVED_MAX), snapshot];
       this.#step({
         kind: 'message',
         message: {
@@ -330,7 +330,7 @@ export class Host implements HostState {
     const snapshot = this.#takeSnapshot();
     if (snapshot === undefined) return;
     const { index } = snapshot.place;
-    const floor = index - this.#chance.below(1 + TRAILING_MOST);
+    const floor = index - this.#chance.below(1 + TRAILING_MAX);
     const { durable } = this.disk;
     const term = durable.termOf(floor);
     if (term === undefined || floor <= durable.floor.index) return;

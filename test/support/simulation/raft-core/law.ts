@@ -7,7 +7,7 @@ import type {
 } from '../../../../src/protocols/raft/core/input.ts';
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
-import type { Asked } from './asked.ts';
+import type { CoreRequest } from './request.ts';
 import type { Chronicle } from './chronicle.ts';
 import type { HostState } from './host-state.ts';
 import type { LogImage, Snapshot } from './log-image.ts';
@@ -31,10 +31,10 @@ export interface Law {
   committed?(host: HostState, from: number, to: number): void;
   applied?(host: HostState, entry: Entry): void;
   installed?(host: HostState, snapshot: Snapshot): void;
-  asked?(asked: Asked): void;
-  settled?(asked: Asked, settled: RequestResult): void;
+  asked?(asked: CoreRequest): void;
+  settled?(asked: CoreRequest, settled: RequestResult): void;
   /** Called when a read is served at the given applied index. */
-  served?(asked: Asked, applied: number): void;
+  served?(asked: CoreRequest, applied: number): void;
   /** Called after each turn of the host's loop. */
   turned?(host: HostState, effects: Effects): void;
 }

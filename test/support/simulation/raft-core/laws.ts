@@ -7,7 +7,7 @@ import type {
   Write,
 } from '../../../../src/protocols/raft/core/input.ts';
 import type { Message } from '../../../../src/protocols/raft/core/messages.ts';
-import type { Asked } from './asked.ts';
+import type { CoreRequest } from './request.ts';
 import type { HostState } from './host-state.ts';
 import type { Law, LawMaker, Observed } from './law.ts';
 import type { Snapshot } from './log-image.ts';
@@ -56,19 +56,19 @@ export interface Violation {
   readonly how: string;
 }
 
-type Moment = Exclude<keyof Law, 'name'>;
+type LawEvent = Exclude<keyof Law, 'name'>;
 
 export class Laws {
   readonly violations: Violation[] = [];
-  readonly #watching: { readonly [M in Moment]: readonly Law[] };
+  readonly #watching: { readonly [M in LawEvent]: readonly Law[] };
 
   constructor(observed: Observed) {
     const laws = LAWS.map((make) => {
       const law: Law = make(observed, (how) => this.violations.push({ law: law.name, how }));
       return law;
     });
-    const watching = (moment: Moment): readonly Law[] =>
-      laws.filter((law) => law[moment] !== undefined);
+    const watching = (event: LawEvent): readonly Law[] =>
+      laws.filter((law) => law[event] !== undefined);
     this.#watching = {
       started: watching('started'),
       became: watching('became'),
@@ -112,15 +112,15 @@ export class Laws {
     for (const law of this.#watching.installed) law.installed?.(host, snapshot);
   }
 
-  asked(asked: Asked): void {
+  asked(asked: CoreRequest): void {
     for (const law of this.#watching.asked) law.asked?.(asked);
   }
 
-  settled(asked: Asked, settled: RequestResult): void {
+  settled(asked: CoreRequest, settled: RequestResult): void {
     for (const law of this.#watching.settled) law.settled?.(asked, settled);
   }
 
-  served(asked: Asked, applied: number): void {
+  served(asked: CoreRequest, applied: number): void {
     for (const law of this.#watching.served) law.served?.(asked, applied);
   }
 

@@ -19,7 +19,7 @@ export interface Noise {
 }
 
 /** The longest delay of a replayed message. */
-export const REPLAY_MS_MOST = 1_500;
+export const REPLAY_MS_MAX = 1_500;
 
 export const QUIET: Noise = {
   loss: 0,
@@ -61,7 +61,7 @@ export class SimulatedNetwork {
 
   /** Reports whether the link is open in this direction. */
   connects(from: string, to: string): boolean {
-    return this.#whole(link(from, to));
+    return this.#isOpen(link(from, to));
   }
 
   /** Cuts directed links, and returns a function that undoes the cut. Cuts may overlap. */
@@ -92,7 +92,7 @@ export class SimulatedNetwork {
       arrival = Math.max(arrival, this.#newest.get(way) ?? 0);
     this.#newest.set(way, arrival);
     this.#scheduler.at(arrival, () => {
-      if (this.#whole(way)) this.#deliver(message);
+      if (this.#isOpen(way)) this.#deliver(message);
     });
   }
 
@@ -101,12 +101,12 @@ export class SimulatedNetwork {
   }
 
   #replay(message: Message): void {
-    this.#scheduler.after(this.#chance.between(0, REPLAY_MS_MOST), () => {
+    this.#scheduler.after(this.#chance.between(0, REPLAY_MS_MAX), () => {
       if (this.connects(message.from, message.to)) this.#deliver(message);
     });
   }
 
-  #whole(way: string): boolean {
+  #isOpen(way: string): boolean {
     return (this.#cuts.get(way) ?? 0) === 0;
   }
 }

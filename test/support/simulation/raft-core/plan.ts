@@ -8,7 +8,7 @@
 import type { Bounds, Timing } from '../../../../src/protocols/raft/core/input.ts';
 import {
   faultsOf,
-  type Happening,
+  type ScheduledFault,
   type PlanInCommon,
   sizeOf,
   type Wanted,
@@ -89,7 +89,7 @@ const WIDE: Bounds = {
 };
 
 /** The probability that a seed enables a fault kind. */
-const TAKES_PART = 0.35;
+const ENABLE_PROBABILITY = 0.35;
 /** Events of one kind per simulated second. */
 const PER_SECOND = 0.9;
 const SHORT_MS = 3_000;
@@ -98,13 +98,13 @@ const SLOWEST_MS = 2_000;
 
 export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
   const chance = new Chance(seed).named('plan');
-  const faults = faultsOf(wanted.faults, { all: FAULTS, share: TAKES_PART, chance });
+  const faults = faultsOf(wanted.faults, { all: FAULTS, share: ENABLE_PROBABILITY, chance });
   const milliseconds = wanted.milliseconds ?? SHORT_MS;
   const { voters, spares } = sizeOf(wanted, {
     voters: chance.pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 7]),
     spares: faults.has('membership') ? chance.whole(1, 3) : 0,
   });
-  const disk = drawLatency(chance.named('disk'));
+  const disk = generateLatency(chance.named('disk'));
   return {
     seed,
     voters,
@@ -112,7 +112,7 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     milliseconds,
     consensus: wanted.consensus,
     clients: chance.whole(1, 4),
-    noise: drawNoise(faults, chance.named('noise')),
+    noise: generateNoise(faults, chance.named('noise')),
     clocks: faults.has('clocks'),
     disk,
     snapshot_every: faults.has('compaction') ? chance.named('compaction').whole(5, 60) : Infinity,
@@ -124,13 +124,13 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
       absence: chance.named('absence').happens(0.5) ? TIMING.absence : Infinity,
       ease_after: chance.named('easing').happens(0.5) ? TIMING.ease_after : Infinity,
     },
-    bounds: faults.has('small_bounds') ? drawBounds(chance.named('bounds')) : WIDE,
-    happenings: drawHappenings(faults, milliseconds, voters + spares, chance),
+    bounds: faults.has('small_bounds') ? generateBounds(chance.named('bounds')) : WIDE,
+    happenings: generateFaults(faults, milliseconds, voters + spares, chance),
     returning: chance.named('returning').happens(0.4),
   };
 }
 
-function drawNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
+function generateNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
   const share = (fault: Fault, most: number): number =>
     faults.has(fault) ? chance.named(fault).between(0.01, most) : 0;
   const most = faults.has('delay') ? chance.named('delay').between(5, 120) : QUIET.delay.most;
@@ -144,13 +144,13 @@ function drawNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
 }
 
 /** Picks the sync latency of all disks. In a few runs it exceeds the election timeout. */
-function drawLatency(chance: Chance): Latency {
+function generateLatency(chance: Chance): Latency {
   if (chance.named('slow').happens(0.06)) return { least: 200, most: SLOWEST_MS };
   const least = chance.between(0.05, 1);
   return { least, most: least + chance.pick([0.5, 2, 10, 40]) };
 }
 
-function drawBounds(chance: Chance): Bounds {
+function generateBounds(chance: Chance): Bounds {
   return {
     in_flight_messages: chance.whole(1, 6),
     eager_messages: chance.whole(1, 3),
@@ -164,13 +164,13 @@ function drawBounds(chance: Chance): Bounds {
   };
 }
 
-function drawHappenings(
+function generateFaults(
   faults: ReadonlySet<Fault>,
   milliseconds: number,
   nodes: number,
   chance: Chance,
-): readonly Happening<TimedFault>[] {
-  const happenings: Happening<TimedFault>[] = [];
+): readonly ScheduledFault<TimedFault>[] {
+  const happenings: ScheduledFault<TimedFault>[] = [];
   for (const fault of TIMED.filter((kind) => faults.has(kind))) {
     const own = chance.named(`when ${fault}`);
     const count = 1 + own.below(1 + Math.ceil((milliseconds / 1000) * PER_SECOND * 2));

@@ -2,7 +2,7 @@
  * I7: after the faults end, the group must recover in bounded time. It needs one leader, the target membership, new
  * writes, a read at every member, equal logs and state machines, and no unsettled request at a live process.
  */
-import type { Asked } from './asked.ts';
+import type { CoreRequest } from './request.ts';
 import type { Host } from './host.ts';
 import type { HostState } from './host-state.ts';
 import type { World } from './world.ts';
@@ -15,12 +15,12 @@ const TIMEOUTS = 30;
 /** The number of sequential syncs that is added to the deadline. */
 const SYNCS = 8;
 const SPANS_MAX = 20;
-const LOOKS_EVERY_MS = 25;
+const POLL_MS = 25;
 const FRESH_WRITES = 3;
 
 export class Recovery {
   readonly #world: World;
-  readonly #fresh: Asked[] = [];
+  readonly #fresh: CoreRequest[] = [];
   readonly #served = new Set<Host>();
 
   constructor(world: World) {
@@ -36,7 +36,7 @@ export class Recovery {
     let well = false;
     const look = (): void => {
       well = this.#missing().length === 0;
-      if (!well) scheduler.after(LOOKS_EVERY_MS, look);
+      if (!well) scheduler.after(POLL_MS, look);
     };
     scheduler.after(0, look);
     const isOver = (): boolean => well || this.#world.broken;
@@ -59,7 +59,7 @@ export class Recovery {
     const { leader, hosts, administrator } = this.#world;
     const leaders = hosts.filter((host) => host.leads);
     if (leader === undefined) return ['nobody leads'];
-    if (!administrator.content(leader.status.configuration))
+    if (!administrator.isTarget(leader.status.configuration))
       return [`the members are not those wanted: ${membersOf(leader)}`];
     const members = this.#members(leader);
     const missing = [
@@ -82,7 +82,7 @@ export class Recovery {
     ];
   }
 
-  readonly #reading = new Map<Host, Asked>();
+  readonly #reading = new Map<Host, CoreRequest>();
 
   #read(host: Host): void {
     const before = this.#reading.get(host);
@@ -103,7 +103,7 @@ export class Recovery {
   #unanswered(members: readonly Host[]): readonly string[] {
     return [...this.#world.asked.values()]
       .filter(({ outcome, host, life }) => outcome === undefined && host.life === life)
-      .filter(({ host }) => mayKnow(host, members))
+      .filter(({ host }) => canLearnOutcome(host, members))
       .map(({ kind, id, host }) => `${kind} ${id} at ${host.id} has no answer`);
   }
 }
@@ -112,7 +112,7 @@ export class Recovery {
  * Reports whether a host can learn the outcome of its requests. A member can. A removed voter can if it requests a vote
  * from a current member. A removed learner cannot, because only whole nodes poll for their removal.
  */
-function mayKnow(host: HostState, members: readonly Host[]): boolean {
+function canLearnOutcome(host: HostState, members: readonly Host[]): boolean {
   const { voters, outgoing } = host.status.configuration;
   const known = new Set([...voters, ...outgoing].map(({ store }) => store));
   return members.some(

@@ -20,8 +20,8 @@ export interface Outcome {
 export function run(plan: Plan, make: CoreMaker, recorded = false): Outcome {
   const world = new World(plan, make, recorded);
   world.runUntil(plan.milliseconds);
-  blame(world, 'recovery', () => new Recovery(world).run());
-  if (plan.returning) blame(world, 'returning', () => checkRejoin(world));
+  runPhase(world, 'recovery', () => new Recovery(world).run());
+  if (plan.returning) runPhase(world, 'returning', () => checkRejoin(world));
   return {
     violations: world.laws.violations,
     steps: world.steps,
@@ -33,7 +33,7 @@ export function run(plan: Plan, make: CoreMaker, recorded = false): Outcome {
 }
 
 /** Runs a phase, unless a law is broken already. */
-function blame(world: World, law: string, phase: () => readonly string[]): void {
+function runPhase(world: World, law: string, phase: () => readonly string[]): void {
   if (world.broken) return;
   const missing = phase();
   if (missing.length > 0) world.laws.violations.push({ law, how: missing.slice(0, 6).join('; ') });

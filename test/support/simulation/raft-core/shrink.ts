@@ -4,14 +4,14 @@ import type { CoreMaker } from './core-under-test.ts';
 import type { Plan } from './plan.ts';
 import { type Outcome, run } from './run.ts';
 
-const RUNS_MOST = 300;
+const RUNS_MAX = 300;
 const SHORTEST_MS = 200;
 
 export function shrink(failing: Plan, make: CoreMaker): Promise<Shrunk<Plan, Outcome>> {
   return shrinkPlan<Plan, Outcome>(failing, {
     run: (plan, isRecorded) => run(plan, make, isRecorded),
     candidates,
-    most: RUNS_MOST,
+    most: RUNS_MAX,
   });
 }
 

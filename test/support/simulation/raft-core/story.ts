@@ -7,11 +7,11 @@ export class CoreStory extends Story {
     this.mix(Math.floor(at * 1000));
     this.mix(id.charCodeAt(1));
     this.mix(input.kind.length * 31 + input.kind.charCodeAt(0));
-    this.note(at, () => `  ${id} ◀ ${inputTold(input)}`);
+    this.note(at, () => `  ${id} ◀ ${formatInput(input)}`);
   }
 }
 
-function inputTold(input: Input): string {
+function formatInput(input: Input): string {
   const short = JSON.stringify(input, (key, value: unknown) => shortened(key, value));
   return `${input.kind} ${short}`;
 }

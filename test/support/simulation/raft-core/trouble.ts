@@ -8,12 +8,12 @@ import { Chance } from './chance.ts';
 import type { Host } from './host.ts';
 import { LogImage } from './log-image.ts';
 import { QUIET } from './network.ts';
-import type { Happening } from '../plan-in-common.ts';
+import type { ScheduledFault } from '../plan-in-common.ts';
 import type { Plan, TimedFault } from './plan.ts';
 import type { Administrator } from './administrator.ts';
 import type { Cluster } from './cluster.ts';
 
-interface Affliction {
+interface Injection {
   readonly target: Host;
   readonly lasts: number;
   readonly chance: Chance;
@@ -22,26 +22,26 @@ interface Affliction {
 type Link = readonly [from: string, to: string];
 
 /** The probability that a peer notices a crash through a connection reset. */
-const TELLS_OF_DEATH = 0.7;
+const RESET_PROBABILITY = 0.7;
 const RESTART_LATEST_MS = 400;
 
-export class Trouble {
+export class FaultInjector {
   readonly #cluster: Cluster;
   readonly #administrator: Administrator;
   readonly #chance: Chance;
-  readonly #afflictions: { readonly [F in TimedFault]: (affliction: Affliction) => void } = {
-    partition: (affliction) => this.#cutFor(affliction, this.#sides(affliction)),
-    one_way: (affliction) => this.#cutFor(affliction, this.#oneWay(affliction)),
-    bridge: (affliction) => this.#cutFor(affliction, this.#aroundBridge(affliction)),
-    flapping: (affliction) => this.#flap(affliction),
+  readonly #injectors: { readonly [F in TimedFault]: (injection: Injection) => void } = {
+    partition: (injection) => this.#cutFor(injection, this.#sides(injection)),
+    one_way: (injection) => this.#cutFor(injection, this.#oneWay(injection)),
+    bridge: (injection) => this.#cutFor(injection, this.#aroundBridge(injection)),
+    flapping: (injection) => this.#flap(injection),
     crash: ({ target, lasts }) => this.#crash(target, lasts),
-    power_cut: (affliction) => this.#powerCut(affliction),
+    power_cut: (injection) => this.#powerCut(injection),
     pause: ({ target, lasts }) => this.#pause(target, lasts),
     slow_disk: ({ target, lasts, chance }) => this.#slow(target, lasts, chance),
     hung_disk: ({ target, lasts }) => this.#hang(target, lasts),
     failing_disk: ({ target, lasts }) => this.#fail(target, lasts),
     wiped_disk: ({ target, lasts }) => this.#wipe(target, lasts),
-    membership: ({ chance }) => this.#administrator.wish(chance.below(2 ** 31)),
+    membership: ({ chance }) => this.#administrator.changeMembers(chance.below(2 ** 31)),
     transfer: ({ target, chance }) => this.#transfer(target, chance),
     suspicion: ({ target, lasts, chance }) => this.#suspect(target, lasts, chance),
     disconnect: ({ target }) => this.#disconnect(target),
@@ -54,8 +54,8 @@ export class Trouble {
     this.#administrator = administrator;
     this.#chance = cluster.chance.named('trouble');
     const { happenings } = cluster.plan;
-    for (const happening of happenings)
-      cluster.scheduler.at(happening.at, () => this.#happen(happening));
+    for (const scheduled of happenings)
+      cluster.scheduler.at(scheduled.at, () => this.#inject(scheduled));
   }
 
   /** Ends all faults, and restarts the hosts that are down. */
@@ -85,17 +85,17 @@ export class Trouble {
     if (this.#chance.happens(0.2)) sender?.tell({ kind: 'unreachable', peer: to });
   }
 
-  #happen({ fault, target, lasts, draw }: Happening<TimedFault>): void {
+  #inject({ fault, target, lasts, draw }: ScheduledFault<TimedFault>): void {
     if (this.#over) return;
     const { hosts, leader } = this.#cluster;
     const host = target === 'leader' ? leader : hosts[target % hosts.length];
     if (host === undefined) return;
     this.#cluster.story.figures.count(`fault ${fault}`);
     this.#cluster.note(() => `── ${fault} at ${host.id} for ${lasts} ms`);
-    this.#afflictions[fault]({ target: host, lasts, chance: new Chance(draw) });
+    this.#injectors[fault]({ target: host, lasts, chance: new Chance(draw) });
   }
 
-  #cutFor({ lasts }: Affliction, links: readonly Link[]): void {
+  #cutFor({ lasts }: Injection, links: readonly Link[]): void {
     if (this.#over) return;
     this.#cluster.note(() => `cut: ${links.map(([from, to]) => `${from}>${to}`).join(' ')}`);
     const mend = this.#cluster.network.cut(links);
@@ -106,7 +106,7 @@ export class Trouble {
   }
 
   /** Returns the links to cut in order to isolate the target, or to split the nodes at random. */
-  #sides({ target, chance }: Affliction): readonly Link[] {
+  #sides({ target, chance }: Injection): readonly Link[] {
     const alone = chance.happens(0.5);
     const side = new Set(
       this.#cluster.hosts
@@ -116,14 +116,14 @@ export class Trouble {
     return this.#links().filter(([from, to]) => side.has(from) !== side.has(to));
   }
 
-  #oneWay({ target, chance }: Affliction): readonly Link[] {
+  #oneWay({ target, chance }: Injection): readonly Link[] {
     const end = chance.pick([0, 1]);
     const share = chance.pick([0.5, 1]);
     return this.#links().filter((link) => link[end] === target.id && chance.happens(share));
   }
 
   /** Returns the links to cut so that only the target connects two random sides. */
-  #aroundBridge({ target, chance }: Affliction): readonly Link[] {
+  #aroundBridge({ target, chance }: Injection): readonly Link[] {
     const { id } = target;
     const side = new Set(
       this.#cluster.hosts.filter(() => chance.happens(0.5)).map((host) => host.id),
@@ -133,12 +133,12 @@ export class Trouble {
     );
   }
 
-  #flap(affliction: Affliction): void {
-    const { chance, target } = affliction;
+  #flap(injection: Injection): void {
+    const { chance, target } = injection;
     const links = this.#links().filter((link) => link.includes(target.id) && chance.happens(0.6));
-    for (let begin = 0; begin < affliction.lasts; begin += chance.whole(30, 200))
+    for (let begin = 0; begin < injection.lasts; begin += chance.whole(30, 200))
       this.#cluster.scheduler.after(begin, () =>
-        this.#cutFor({ ...affliction, lasts: chance.whole(10, 100) }, links),
+        this.#cutFor({ ...injection, lasts: chance.whole(10, 100) }, links),
       );
   }
 
@@ -151,16 +151,16 @@ export class Trouble {
     if (!target.up) return;
     const { store } = target;
     const image = target.die();
-    this.#tellOfDeath(target);
-    this.#comeBack(target, store, image, lasts);
+    this.#notifyPeersOfCrash(target);
+    this.#scheduleRestart(target, store, image, lasts);
   }
 
-  #powerCut({ lasts, chance }: Affliction): void {
+  #powerCut({ lasts, chance }: Injection): void {
     for (const host of this.#cluster.hosts)
       this.#crash(host, lasts + chance.below(RESTART_LATEST_MS));
   }
 
-  #comeBack(target: Host, store: string, image: LogImage, lasts: number): void {
+  #scheduleRestart(target: Host, store: string, image: LogImage, lasts: number): void {
     const { life } = target;
     this.#waiting.set(target, { store, image });
     this.#cluster.scheduler.after(lasts, () => {
@@ -180,9 +180,9 @@ export class Trouble {
       host.tell({ kind: 'suspect', peer: target.id, dead: false });
   }
 
-  #tellOfDeath(target: Host): void {
+  #notifyPeersOfCrash(target: Host): void {
     for (const host of this.#others(target)) {
-      if (!this.#chance.happens(TELLS_OF_DEATH)) continue;
+      if (!this.#chance.happens(RESET_PROBABILITY)) continue;
       this.#cluster.scheduler.after(this.#chance.between(1, 30), () => {
         if (target.up) return;
         host.tell({ kind: 'unreachable', peer: target.id });
@@ -228,17 +228,17 @@ export class Trouble {
   }
 
   #wipe(target: Host, lasts: number): void {
-    if (!target.up || !this.#maySpare(target)) return;
+    if (!target.up || !this.#canLoseStore(target)) return;
     target.die();
-    this.#tellOfDeath(target);
+    this.#notifyPeersOfCrash(target);
     this.#wipes += 1;
     this.#cluster.story.figures.count('disk lost');
     target.store = `${target.id}/${this.#wipes + 1}`;
-    this.#comeBack(target, target.store, new LogImage(), lasts);
+    this.#scheduleRestart(target, target.store, new LogImage(), lasts);
   }
 
   /** Reports whether every configuration on any disk keeps a majority without the target's store. */
-  #maySpare(target: Host): boolean {
+  #canLoseStore(target: Host): boolean {
     const { hosts } = this.#cluster;
     if (this.#administrator.waiting) return false;
     const images = hosts.flatMap(({ disk: { durable, issued } }) => [durable, issued]);

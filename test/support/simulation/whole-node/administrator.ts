@@ -3,7 +3,7 @@ import { Chance } from '../raft-core/chance.ts';
 import type { Cluster } from './cluster.ts';
 
 /** The time after which a requested change is assumed to have completed or failed. */
-const DOUBT_MS = 4_000;
+const CHANGE_TIMEOUT_MS = 4_000;
 
 export class Administrator {
   readonly #cluster: Cluster;
@@ -16,11 +16,11 @@ export class Administrator {
 
   /** Whether the last requested change may still take effect. */
   get isWaiting(): boolean {
-    return this.#cluster.loop.now - this.#askedAt < DOUBT_MS;
+    return this.#cluster.loop.now - this.#askedAt < CHANGE_TIMEOUT_MS;
   }
 
   /** Requests a random set of voters among the current members. A refused change is not retried. */
-  wish(draw: number): void {
+  changeMembers(draw: number): void {
     const chance = new Chance(draw);
     const asked = chance.happens(0.7) ? this.#cluster.leader : chance.pick(this.#cluster.nodes);
     const serving = asked?.serving;

@@ -12,9 +12,9 @@ import type { ProposalResponse } from '../../../../src/protocols/group/proposal-
 import type { Operation } from '../../linearizability/history.ts';
 import {
   type Members,
-  type Meaning,
+  type AttemptResult,
   meaningOf,
-  type Question,
+  type HttpRequest,
   questionOf,
   type Reply,
   SERVED,
@@ -25,11 +25,11 @@ import type { Running, SimulatedNode } from './node.ts';
 import type { Cluster } from './cluster.ts';
 
 const RETRIES_MAX = 3;
-const PATIENCE_MS = 1_500;
-const REST_MS = 30;
-const REST_MS_MAX = 500;
+const TIMEOUT_MS = 1_500;
+const BACKOFF_MS = 30;
+const BACKOFF_MS_MAX = 500;
 /** The longest one-way delay between a client and a node. */
-const WAY_MS = 2;
+const DELAY_MS_MAX = 2;
 /** The share of clients that use a session instead of idempotency keys. */
 const SESSIONS = 0.4;
 
@@ -46,10 +46,10 @@ export class Clients {
   readonly #chance: Chance;
   readonly #slots: readonly string[];
   /** The generation of each slot. It advances when the slot's object has ended. */
-  readonly #lives = new Map<string, number>();
+  readonly #generations = new Map<string, number>();
   readonly #operations = new Map<number, Operation>();
   #called = 0;
-  #drawn = 0;
+  #counter = 0;
   #busy = 0;
   #stopped = false;
 
@@ -57,7 +57,7 @@ export class Clients {
     this.#cluster = cluster;
     this.#chance = cluster.chance.named('clients');
     this.#slots = keysOf(cluster.plan.objects, SERVED);
-    for (let client = 1; client <= cluster.plan.clients; client += 1) void this.#live(`c${client}`);
+    for (let client = 1; client <= cluster.plan.clients; client += 1) void this.#run(`c${client}`);
   }
 
   /** Stops new operations. */
@@ -76,29 +76,29 @@ export class Clients {
 
   /** Proposes a command at a node, outside the history. Returns undefined on a timeout. */
   async command(node: SimulatedNode, command: Command): Promise<Reply | undefined> {
-    return this.#sent(node, (running) => this.#propose(node, running, command));
+    return this.#send(node, (running) => this.#propose(node, running, command));
   }
 
-  async #live(client: string): Promise<void> {
+  async #run(client: string): Promise<void> {
     this.#busy += 1;
     const chance = this.#chance.named(client);
     const wishers = new Map<string, Wisher>();
-    const marks = new Marks(client, chance.happens(SESSIONS));
+    const dedupKeys = new DedupKeys(client, chance.happens(SESSIONS));
     await this.#cluster.sleep(chance.between(200, 900));
-    let setbacks = 0;
+    let failures = 0;
     while (!this.#stopped) {
-      if (marks.wantsSession) marks.session = await this.#openSession(client, chance);
+      if (dedupKeys.wantsSession) dedupKeys.session = await this.#openSession(client, chance);
       const slot = pick(chance.unit, this.#slots);
-      const key = `${slot}.${this.#lives.get(slot) ?? 0}`;
+      const key = `${slot}.${this.#generations.get(slot) ?? 0}`;
       const wishes = wishers.get(key) ?? this.#wisher(client, key, chance);
       wishers.set(key, wishes);
       const input = wishes.next();
       const isRead = questionOf(key, input).method === 'GET';
-      const asked = { client, key, input, once: isRead ? undefined : marks.next() };
-      const hasHeard = await this.#operate(asked, wishes, chance);
-      setbacks = hasHeard ? 0 : setbacks + 1;
+      const asked = { client, key, input, once: isRead ? undefined : dedupKeys.next() };
+      const isAnswered = await this.#operate(asked, wishes, chance);
+      failures = isAnswered ? 0 : failures + 1;
       await this.#cluster.sleep(
-        hasHeard ? chance.between(0, this.#cluster.plan.thinking) : restAfter(setbacks),
+        isAnswered ? chance.between(0, this.#cluster.plan.thinking) : backoffMs(failures),
       );
     }
     this.#busy -= 1;
@@ -121,61 +121,61 @@ export class Clients {
       id,
       client,
       key,
-      input: this.#cluster.plan.isTimeSure ? input : unsure(input),
+      input: this.#cluster.plan.isTimeSure ? input : withoutLease(input),
       calledAt: at(),
       answer: { kind: 'open' },
       once: once === undefined ? undefined : JSON.stringify(once),
     };
     this.#operations.set(id, operation);
-    const meaning = await this.#asked(asked, chance);
-    this.#cluster.story.figures.count(`operation ${meaning.kind}`);
+    const result = await this.#sendWithRetries(asked, chance);
+    this.#cluster.story.figures.count(`operation ${result.kind}`);
     this.#cluster.note(
-      () => `${client} ${key} ${JSON.stringify(input)}: ${JSON.stringify(meaning)}`,
+      () => `${client} ${key} ${JSON.stringify(input)}: ${JSON.stringify(result)}`,
     );
-    if (meaning.kind === 'answer') {
-      const { output } = meaning;
+    if (result.kind === 'answer') {
+      const { output } = result;
       this.#operations.set(id, { ...operation, answer: { kind: 'answered', at: at(), output } });
       this.#noteEnd(key, output);
       wishes.heard(input, output);
-    } else if (meaning.kind === 'nothing') this.#operations.delete(id);
+    } else if (result.kind === 'nothing') this.#operations.delete(id);
     else wishes.heard(input, undefined);
-    return meaning.kind === 'answer';
+    return result.kind === 'answer';
   }
 
   /** Sends the request until it gets a definite result or runs out of attempts. */
-  async #asked(asked: Asked, chance: Chance): Promise<Meaning> {
-    const question = questionOf(asked.key, asked.input);
+  async #sendWithRetries(asked: Asked, chance: Chance): Promise<AttemptResult> {
+    const request = questionOf(asked.key, asked.input);
     let isUnknown = false;
     let code = '';
     const attempts = 1 + chance.below(RETRIES_MAX + 1);
     for (let attempt = 1; attempt <= attempts; attempt += 1) {
-      const reply = await this.#sent(chance.pick(this.#cluster.nodes), (running, node) =>
-        question.method === 'GET'
-          ? read(running, question)
-          : this.#propose(node, running, commandFor(asked, question)),
+      const reply = await this.#send(chance.pick(this.#cluster.nodes), (running, node) =>
+        request.method === 'GET'
+          ? read(running, request)
+          : this.#propose(node, running, commandFor(asked, request)),
       );
-      const meaning =
+      const result =
         reply === undefined
           ? ({ kind: 'unknown', code: 'silence' } as const)
           : meaningOf(asked.key, asked.input, reply);
-      if (meaning.kind === 'answer') return meaning;
-      ({ code } = meaning);
-      isUnknown ||= meaning.kind === 'unknown';
-      await this.#cluster.sleep(restAfter(attempt));
+      if (result.kind === 'answer') return result;
+      ({ code } = result);
+      isUnknown ||= result.kind === 'unknown';
+      await this.#cluster.sleep(backoffMs(attempt));
     }
-    const isOpen = isUnknown && question.method !== 'GET';
+    const isOpen = isUnknown && request.method !== 'GET';
     return { kind: isOpen ? 'unknown' : 'nothing', code };
   }
 
   /** Sends one request. Returns undefined on a timeout. */
-  #sent(
+  #send(
     node: SimulatedNode,
     serve: (running: Running, node: SimulatedNode) => Promise<Reply>,
   ): Promise<Reply | undefined> {
     const { loop } = this.#cluster;
-    const way = (): number => this.#chance.between(0.1, WAY_MS);
+    const way = (): number => this.#chance.between(0.1, DELAY_MS_MAX);
     return new Promise((resolve) => {
-      loop.after(PATIENCE_MS, () => resolve(undefined));
+      loop.after(TIMEOUT_MS, () => resolve(undefined));
       loop.after(way(), () => {
         const { running, life } = node;
         // The node is down, so the request has no effect.
@@ -208,7 +208,7 @@ export class Clients {
   #noteEnd(key: string, output: { readonly kind?: string }): void {
     const [slot = '', life = ''] = key.split('.');
     if (output.kind === 'over' || output.kind === 'illegal')
-      this.#lives.set(slot, Number(life) + 1);
+      this.#generations.set(slot, Number(life) + 1);
   }
 
   #wisher(client: string, key: string, chance: Chance): Wisher {
@@ -216,16 +216,16 @@ export class Clients {
       client,
       random: chance.unit,
       leaseMs: this.#cluster.plan.leaseMs,
-      fresh: () => (this.#drawn += 1),
+      fresh: () => (this.#counter += 1),
     });
   }
 }
 
 /** Generates a client's deduplication keys: idempotency keys, or the sequence numbers of a session. */
-class Marks {
+class DedupKeys {
   readonly #client: string;
   readonly #bySession: boolean;
-  #drawn = 0;
+  #counter = 0;
   session: number | undefined;
 
   constructor(client: string, bySession: boolean) {
@@ -238,20 +238,20 @@ class Marks {
   }
 
   next(): DedupKey {
-    this.#drawn += 1;
+    this.#counter += 1;
     return this.session === undefined
-      ? { key: `${this.#client}-${this.#drawn}`, print: String(this.#drawn) }
-      : { session: this.session, seq: this.#drawn };
+      ? { key: `${this.#client}-${this.#counter}`, print: String(this.#counter) }
+      : { session: this.session, seq: this.#counter };
   }
 }
 
 /** Sets the lease to zero, so that the model allows it to expire at any time. */
-function unsure(input: unknown): unknown {
+function withoutLease(input: unknown): unknown {
   return 'lease_ms' in (input as object) ? { ...(input as object), lease_ms: 0 } : input;
 }
 
-function restAfter(setbacks: number): number {
-  return Math.min(REST_MS_MAX, REST_MS * 2 ** setbacks);
+function backoffMs(failures: number): number {
+  return Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** failures);
 }
 
 function refusal(code: 'no-leader' | 'not-found'): Reply {
@@ -260,7 +260,10 @@ function refusal(code: 'no-leader' | 'not-found'): Reply {
 }
 
 /** Translates an HTTP request into the command that its route would propose. */
-function commandFor({ client, once }: Asked, { method, path, headers, body }: Question): Command {
+function commandFor(
+  { client, once }: Asked,
+  { method, path, headers, body }: HttpRequest,
+): Command {
   const url = new URL(path, 'http://node');
   const [, , concept = '', id = '', verb] = url.pathname.split('/');
   const inQuery = Object.fromEntries(
@@ -285,14 +288,14 @@ function commandFor({ client, once }: Asked, { method, path, headers, body }: Qu
   return { type: `${verb}_work`, data: { ...data, work_id: id }, ...marked };
 }
 
-function conditionIn(headers: Question['headers'] = {}): number | undefined {
+function conditionIn(headers: HttpRequest['headers'] = {}): number | undefined {
   if (headers['if-none-match'] !== undefined) return 0;
   const wanted = headers['if-match'];
   return wanted === undefined ? undefined : Number(wanted.replaceAll('"', ''));
 }
 
 /** A linearizable read, as the API gives it. */
-async function read({ main }: Running, { path }: Question): Promise<Reply> {
+async function read({ main }: Running, { path }: HttpRequest): Promise<Reply> {
   const point = await main.read();
   if (point.kind === 'refused') return refusal('no-leader');
   const [, , concept, id = ''] = path.split('/');

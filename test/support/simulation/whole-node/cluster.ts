@@ -18,7 +18,7 @@ import { SimulatedNetworks } from './network.ts';
 import { MAIN, type Seams, SimulatedNode, type Watcher } from './node.ts';
 import type { Plan } from './plan.ts';
 import { NodeStory } from './story.ts';
-import { told } from './told.ts';
+import { formatError } from './format-error.ts';
 
 /** Short, so that hand-overs and fallbacks happen between the faults of a run. */
 const CONSENSUS = { leaseMs: 1_000, fallbackAfterMs: 1_000 };
@@ -93,7 +93,7 @@ export abstract class Cluster implements Watcher {
     try {
       await this.loop.run(end, () => this.broken || done());
     } catch (error) {
-      this.break('nothing throws', told(error));
+      this.break('nothing throws', formatError(error));
     }
   }
 
@@ -181,7 +181,7 @@ export abstract class Cluster implements Watcher {
     const node = this.nodes.find(({ id }) => id === from);
     if (node === undefined) return;
     for (const { group, message } of decodeMessages(bytes, { from, store: node.storeId, to })) {
-      this.note(() => `  ${from} ▶ ${to} ${group.id} ${saidIn(message)}`);
+      this.note(() => `  ${from} ▶ ${to} ${group.id} ${formatMessage(message)}`);
       this.laws.tell('sent', node, group, message);
     }
   }
@@ -189,6 +189,6 @@ export abstract class Cluster implements Watcher {
 
 const LEFT_OUT = new Set(['from', 'to', 'store', 'frame', 'addresses']);
 
-function saidIn(message: object): string {
+function formatMessage(message: object): string {
   return JSON.stringify(message, (key, value: unknown) => (LEFT_OUT.has(key) ? undefined : value));
 }

@@ -16,7 +16,7 @@ export interface Hop {
   readonly isReply?: boolean;
 }
 
-export interface Weather {
+export interface LinkConditions {
   isOpen(hop: Hop): boolean;
   isLost(): boolean;
   delay(hop: Hop): number;
@@ -35,16 +35,16 @@ export class Datagrams {
   /** Called with each datagram that is sent. */
   onDatagram: (packet: Buffer, hop: Hop) => void = () => undefined;
   readonly #loop: EventLoop;
-  readonly #weather: Weather;
+  readonly #conditions: LinkConditions;
   readonly #numbers = new Map<string, number>();
   readonly #places = new Map<string, { to: string; network: number }>();
   readonly #listeners = new Map<string, { life: Life; receiver: Receiver }>();
   /** The connection whose packet is being received. */
   #connection: Hop | undefined;
 
-  constructor(loop: EventLoop, weather: Weather) {
+  constructor(loop: EventLoop, conditions: LinkConditions) {
     this.#loop = loop;
-    this.#weather = weather;
+    this.#conditions = conditions;
   }
 
   addressOf(machine: string, network = 0): string {
@@ -116,13 +116,13 @@ export class Datagrams {
   }
 
   #carry(hop: Hop, arrive: () => void): void {
-    const weather = this.#weather;
-    if (!weather.isOpen(hop)) return;
-    const isLost = weather.isLost();
+    const conditions = this.#conditions;
+    if (!conditions.isOpen(hop)) return;
+    const isLost = conditions.isLost();
     if (hop.kind === 'udp') {
-      if (!isLost) this.#loop.after(weather.delay(hop), arrive);
-    } else if (weather.isOpen(back(hop)))
-      this.#loop.after(weather.delay(hop) + (isLost ? RESEND_MS[hop.kind] : 0), arrive);
+      if (!isLost) this.#loop.after(conditions.delay(hop), arrive);
+    } else if (conditions.isOpen(back(hop)))
+      this.#loop.after(conditions.delay(hop) + (isLost ? RESEND_MS[hop.kind] : 0), arrive);
   }
 }
 

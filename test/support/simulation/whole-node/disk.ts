@@ -34,7 +34,7 @@ export type DiskState =
 /** An undefined value deletes the key. */
 type Change = readonly [key: string, value: Buffer | undefined];
 
-interface Writing {
+interface PendingWrite {
   readonly changes: readonly Change[];
   readonly sync: boolean;
   readonly life: Life;
@@ -43,7 +43,7 @@ interface Writing {
 }
 
 /** The time of a write, and the values that it replaced. */
-interface Before {
+interface UndoRecord {
   readonly at: number;
   readonly pairs: readonly Change[];
 }
@@ -70,10 +70,10 @@ export class SimulatedDisk {
   #visible = new SortedBytes();
   #durable = new Map<string, Buffer>();
   /** The newest writes since the store was opened, oldest first. */
-  #undo: Before[] = [];
+  #undo: UndoRecord[] = [];
   /** The batches that are visible but not yet durable, oldest first. */
   #unsynced: Change[][] = [];
-  #writing: Writing[] = [];
+  #writing: PendingWrite[] = [];
   #busy = false;
   #names = new Map<string, Inode>();
   #durableNames = new Map<string, Inode>();
@@ -117,7 +117,8 @@ export class SimulatedDisk {
 
   /** Simulates a process crash: each pending write is applied or dropped at random. */
   killed(): void {
-    for (const { changes } of this.#writing) if (this.#chance.happens(0.5)) this.#show(changes);
+    for (const { changes } of this.#writing)
+      if (this.#chance.happens(0.5)) this.#makeVisible(changes);
     this.#writing = [];
   }
 
@@ -125,7 +126,7 @@ export class SimulatedDisk {
   powerCut(): void {
     this.killed();
     const kept = this.#chance.below(this.#unsynced.length + 1);
-    for (const changes of this.#unsynced.slice(0, kept)) this.#keep(changes);
+    for (const changes of this.#unsynced.slice(0, kept)) this.#makeDurable(changes);
     this.#unsynced = [];
     this.#visible = new SortedBytes(this.#durable);
     for (const inode of new Set(this.#names.values())) this.#cutOff(inode);
@@ -257,12 +258,12 @@ export class SimulatedDisk {
         soon(() => {
           const inode = { bytes: Buffer.alloc(0), synced: 0 };
           this.#names.set(path, inode);
-          return opened(inode, soon, isFull);
+          return openFile(inode, soon, isFull);
         }),
-      open: (path) => soon(() => opened(at(path), soon, isFull)),
+      open: (path) => soon(() => openFile(at(path), soon, isFull)),
       openInPlace: (path) =>
         soon(() => {
-          return noteIn(at(path), soon);
+          return openInPlace(at(path), soon);
         }),
       size: (path) => soon(() => at(path).bytes.length),
       rename: (from, to) =>
@@ -312,7 +313,7 @@ export class SimulatedDisk {
     });
   }
 
-  #end(writing: Writing): void {
+  #end(writing: PendingWrite): void {
     const { changes, sync, life, resolve, reject } = writing;
     // The disk has hung since the write began. The write stays queued until the disk recovers.
     if (this.#state.kind === 'hung') return;
@@ -326,7 +327,7 @@ export class SimulatedDisk {
       life.run(() => reject(new Error(FULL)));
       return;
     }
-    this.#show(changes);
+    this.#makeVisible(changes);
     if (sync) this.#sync();
     life.run(resolve);
   }
@@ -335,7 +336,7 @@ export class SimulatedDisk {
     return this.#state.kind === 'full' && changes.some(([, value]) => value !== undefined);
   }
 
-  #show(changes: readonly Change[]): void {
+  #makeVisible(changes: readonly Change[]): void {
     this.#unsynced.push([...changes]);
     const pairs = changes.map(([key]): Change => [key, this.#visible.get(key)]).reverse();
     this.#undo.push({ at: this.#loop.now, pairs });
@@ -351,11 +352,11 @@ export class SimulatedDisk {
   }
 
   #sync(): void {
-    for (const changes of this.#unsynced) this.#keep(changes);
+    for (const changes of this.#unsynced) this.#makeDurable(changes);
     this.#unsynced = [];
   }
 
-  #keep(changes: readonly Change[]): void {
+  #makeDurable(changes: readonly Change[]): void {
     for (const [key, value] of changes) {
       if (value === undefined) this.#durable.delete(key);
       else this.#durable.set(key, value);
@@ -393,7 +394,7 @@ async function* paged(soon: Soon, all: () => Pair[]): AsyncGenerator<readonly Pa
     yield pairs.slice(from, from + PAGE_PAIRS);
 }
 
-function noteIn(inode: Inode, soon: Soon): InPlaceFile {
+function openInPlace(inode: Inode, soon: Soon): InPlaceFile {
   return {
     write: (written) =>
       soon(() => {
@@ -403,7 +404,7 @@ function noteIn(inode: Inode, soon: Soon): InPlaceFile {
   };
 }
 
-function opened(inode: Inode, soon: Soon, isFull: () => boolean): OpenFile {
+function openFile(inode: Inode, soon: Soon, isFull: () => boolean): OpenFile {
   return {
     size: () => soon(() => inode.bytes.length),
     read: (offset, length) =>

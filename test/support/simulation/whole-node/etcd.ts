@@ -75,13 +75,13 @@ export class SimulatedEtcd {
 
   afflict(fault: EtcdFault, node: string, lasts: number): void {
     const { loop, story } = this.#cluster;
-    const affliction = { fault, node };
+    const injection = { fault, node };
     story.figures.count(`fault ${fault}`);
     this.#cluster.note(() => `── ${fault} at ${node} for ${lasts} ms`);
-    this.#faults.add(affliction);
+    this.#faults.add(injection);
     const end = this.#begin[fault]?.();
     loop.after(lasts, () => {
-      this.#faults.delete(affliction);
+      this.#faults.delete(injection);
       end?.();
     });
   }

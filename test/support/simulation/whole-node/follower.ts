@@ -7,14 +7,14 @@ import { Hub } from '../../../../src/api/stream/hub.ts';
 import { FrameSender, type Socket } from '../../../../src/api/stream/frame-sender.ts';
 import { Subscription, type SubscriptionEnd } from '../../../../src/api/stream/subscription.ts';
 import type { Chance } from '../raft-core/chance.ts';
-import type { Told } from './law.ts';
+import type { StreamFrame } from './law.ts';
 import type { Life } from './life.ts';
 import { MAIN, type Running, type SimulatedNode } from './node.ts';
 import type { Cluster } from './cluster.ts';
 
-const LOOKS_EVERY_MS = 100;
+const POLL_MS = 100;
 /** The probability, at each poll, of reconnecting to a random node. */
-const WANDERS = 0.05;
+const RECONNECT_PROBABILITY = 0.05;
 const IS_SLOW = 0.2;
 /** The time that a slow subscriber takes to read a frame. Its socket is full meanwhile. */
 const SLOW_MS = 400;
@@ -27,7 +27,7 @@ interface Attached {
 }
 
 type Message =
-  | ({ readonly kind: 'entries' } & Told)
+  | ({ readonly kind: 'entries' } & StreamFrame)
   | { readonly kind: 'progress'; readonly covered: number }
   | { readonly kind: 'subscribed' | 'caught_up' | 'fell_behind' };
 
@@ -41,7 +41,7 @@ export class Follower {
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
     this.#chance = cluster.chance.named('follower');
-    this.#look();
+    this.#poll();
   }
 
   /** Ends the subscription if the given process serves it. */
@@ -51,10 +51,10 @@ export class Follower {
     this.#at = undefined;
   }
 
-  #look(): void {
-    this.#cluster.loop.after(LOOKS_EVERY_MS, () => this.#look());
+  #poll(): void {
+    this.#cluster.loop.after(POLL_MS, () => this.#poll());
     const at = this.#at;
-    if (at?.life.isOver === false && !this.#chance.happens(WANDERS)) return;
+    if (at?.life.isOver === false && !this.#chance.happens(RECONNECT_PROBABILITY)) return;
     at?.leave();
     this.#at = undefined;
     const node = this.#chance.pick(this.#cluster.nodes);
@@ -100,14 +100,14 @@ export class Follower {
         waiting += 1;
         this.#cluster.loop.after(delay, () => {
           waiting -= 1;
-          if (this.#at === attached) this.#hear(JSON.parse(String(data)) as Message);
+          if (this.#at === attached) this.#receive(JSON.parse(String(data)) as Message);
           attached.life.run(sent);
         });
       },
     };
   }
 
-  #hear(message: Message): void {
+  #receive(message: Message): void {
     const { laws, story } = this.#cluster;
     if (message.kind === 'progress') laws.tell('progressed', this.cursor, message.covered);
     if (message.kind === 'fell_behind') story.figures.count('followers that fell behind');

@@ -6,7 +6,7 @@ import type { Chance } from '../raft-core/chance.ts';
 import type { Running, SimulatedNode } from './node.ts';
 import type { Cluster } from './cluster.ts';
 
-const PATIENCE_MS = 2_500;
+const TIMEOUT_MS = 2_500;
 const JOBS_AT_ONCE = 2;
 const WRITES = 6;
 
@@ -22,7 +22,7 @@ export class Jobs {
     this.#cluster = cluster;
     this.#chance = cluster.chance.named('jobs');
     if (!cluster.plan.jobs) return;
-    for (let one = 0; one < JOBS_AT_ONCE; one += 1) void this.#live(`worker-${one}`);
+    for (let one = 0; one < JOBS_AT_ONCE; one += 1) void this.#run(`worker-${one}`);
   }
 
   stop(): void {
@@ -74,12 +74,12 @@ export class Jobs {
     this.#asking.delete(job);
   }
 
-  async #live(worker: string): Promise<void> {
+  async #run(worker: string): Promise<void> {
     await this.#cluster.sleep(this.#chance.between(1_000, 3_000));
     while (!this.#stopped) {
       this.#made += 1;
       const job = `job/${this.#made}`;
-      await this.#insist({ type: 'create_group', data: { id: job, kind: 'job' }, actor: worker });
+      await this.#retry({ type: 'create_group', data: { id: job, kind: 'job' }, actor: worker });
       for (let write = 0; write < WRITES && !this.#stopped; write += 1) {
         const data = { name: `lock-${write % 3}`, owner: worker, ttl_seconds: 2 };
         await this.#ask(job, { type: 'acquire_lock', data, actor: worker });
@@ -87,12 +87,12 @@ export class Jobs {
       }
       if (this.#chance.happens(0.5))
         await this.#ask(job, { type: 'seal', data: {}, actor: worker });
-      else await this.#insist({ type: 'destroy_group', data: { id: job }, actor: worker });
+      else await this.#retry({ type: 'destroy_group', data: { id: job }, actor: worker });
       await this.#cluster.sleep(this.#chance.between(200, 2_000));
     }
   }
 
-  async #insist(command: Command): Promise<void> {
+  async #retry(command: Command): Promise<void> {
     for (let attempt = 0; attempt < 5 && !this.#stopped; attempt += 1) {
       if (await this.#ask('main', command)) return;
       await this.#cluster.sleep(300);
@@ -103,18 +103,18 @@ export class Jobs {
   #ask(group: string, command: Command): Promise<boolean> {
     const node = this.#chance.pick(this.#cluster.nodes);
     return new Promise((resolve) => {
-      this.#cluster.loop.after(PATIENCE_MS, () => resolve(false));
+      this.#cluster.loop.after(TIMEOUT_MS, () => resolve(false));
       const { serving } = node;
       if (serving === undefined) return;
       node.life.run(() => {
-        void this.#proposed(node, serving, group, command).then((isAnswered) => {
+        void this.#propose(node, serving, group, command).then((isAnswered) => {
           if (isAnswered) resolve(true);
         });
       });
     });
   }
 
-  async #proposed(
+  async #propose(
     node: SimulatedNode,
     { main, groups }: Running,
     name: string,

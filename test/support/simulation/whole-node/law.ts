@@ -26,7 +26,7 @@ export interface Observed {
 }
 
 /** A frame of the stream, as its client reads it. */
-export interface Told {
+export interface StreamFrame {
   readonly prev: number;
   readonly last: number;
   readonly items: readonly EntryJson[];
@@ -51,7 +51,7 @@ export interface Law {
   /** Called when a node responds to a proposal. */
   answered?(node: SimulatedNode, command: Command, answer: ProposalResponse, group: GroupId): void;
   /** Called when the subscriber, which has read up to `cursor`, receives entries. */
-  followed?(cursor: number, told: Told): void;
+  followed?(cursor: number, frame: StreamFrame): void;
   /** Called when the subscriber receives a progress message. */
   progressed?(cursor: number, covered: number): void;
   /** Called when the subscription ends because the entries before `oldest` are compacted. */

@@ -54,13 +54,13 @@ export const LAWS: readonly LawMaker[] = [
   linearizable,
 ];
 
-type Moment = Exclude<keyof Law, 'name'>;
+type LawEvent = Exclude<keyof Law, 'name'>;
 
 export class Laws {
   readonly violations: Violation[] = [];
   readonly #observed: Observed;
   readonly #laws: readonly Law[];
-  readonly #watching = new Map<Moment, readonly Law[]>();
+  readonly #watching = new Map<LawEvent, readonly Law[]>();
 
   constructor(observed: Observed) {
     this.#observed = observed;
@@ -71,9 +71,9 @@ export class Laws {
   }
 
   /** Dispatches an event to the laws that handle it. */
-  tell<M extends Moment>(moment: M, ...told: Parameters<NonNullable<Law[M]>>): void {
-    for (const law of this.#watchers(moment))
-      (law[moment] as ((...what: typeof told) => void) | undefined)?.(...told);
+  tell<M extends LawEvent>(event: M, ...told: Parameters<NonNullable<Law[M]>>): void {
+    for (const law of this.#watchers(event))
+      (law[event] as ((...what: typeof told) => void) | undefined)?.(...told);
   }
 
   /** Dispatches `applied`. For the first node to apply an index, also records the entry and dispatches `decided`. */
@@ -86,11 +86,11 @@ export class Laws {
     this.tell('decided', group.id, decodeEntry(frame), unpack(Buffer.from(outcome)) as Outcome);
   }
 
-  #watchers(moment: Moment): readonly Law[] {
-    const known = this.#watching.get(moment);
+  #watchers(event: LawEvent): readonly Law[] {
+    const known = this.#watching.get(event);
     if (known !== undefined) return known;
-    const watching = this.#laws.filter((law) => law[moment] !== undefined);
-    this.#watching.set(moment, watching);
+    const watching = this.#laws.filter((law) => law[event] !== undefined);
+    this.#watching.set(event, watching);
     return watching;
   }
 }

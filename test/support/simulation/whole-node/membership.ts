@@ -27,7 +27,7 @@ import { World } from './world.ts';
 export const HEARTBEAT_MS = 5000;
 export const PEER_TIMEOUT_MS = 15_000;
 
-interface Side {
+interface NodeServices {
   readonly main: Group;
   readonly fleet: Fleet;
   readonly gossip: Gossip | undefined;
@@ -43,7 +43,7 @@ export interface Agent {
 
 export class WatchedWorld {
   readonly world: World;
-  readonly sides = new Map<SimulatedNode, Side>();
+  readonly sides = new Map<SimulatedNode, NodeServices>();
   /** Machines that gossip does not reach. */
   readonly firewalled = new Set<string>();
   /** How often voters report. The default is short, so that a world is ready soon. */
@@ -99,9 +99,9 @@ export class WatchedWorld {
   /** Starts a worker agent. `machine` is its name on the network, which must be unique to the process. */
   startAgent(node_id: string, machine = node_id): Agent {
     const life = new Life(this.world.loop, { skew: 0, rate: 1 });
-    const door = (): Side | undefined =>
+    const servingNode = (): NodeServices | undefined =>
       [...this.sides].find(([node]) => node.serving !== undefined)?.[1];
-    const reporter = this.#reporter(node_id, () => door()!);
+    const reporter = this.#reporter(node_id, () => servingNode()!);
     const gossip = this.#gossip(node_id, machine, life);
     const agent: Agent = {
       life,
@@ -117,7 +117,7 @@ export class WatchedWorld {
       life.later(this.reportDelay(), report);
     };
     const report = (): void => {
-      const side = door();
+      const side = servingNode();
       if (agent.reports && side !== undefined)
         reporter.beat().then(
           () => life.run(() => gossip?.introduce(side.gossip!.self)),
@@ -128,7 +128,7 @@ export class WatchedWorld {
     return agent;
   }
 
-  #side(node: SimulatedNode, exchange: Exchange): Side {
+  #side(node: SimulatedNode, exchange: Exchange): NodeServices {
     const { id, life } = node;
     const { main } = node.running!;
     const mode = this.#mode;
@@ -185,7 +185,7 @@ export class WatchedWorld {
       run,
       onError,
     }).start();
-    const side: Side = {
+    const side: NodeServices = {
       main,
       fleet,
       gossip,
@@ -195,7 +195,7 @@ export class WatchedWorld {
     return side;
   }
 
-  #reporter(node_id: string, side: () => Side): Reporter {
+  #reporter(node_id: string, side: () => NodeServices): Reporter {
     return new Reporter({
       origin: { machine: node_id, process: this.#chance.below(2 ** 31) },
       load: async () => LOAD.parse({}),

@@ -14,12 +14,12 @@ import {
   type PeerIdentity,
 } from '../../../../src/protocols/transport/network.ts';
 import type { Chance } from '../raft-core/chance.ts';
-import { type Noise, REPLAY_MS_MOST } from '../raft-core/network.ts';
+import { type Noise, REPLAY_MS_MAX } from '../raft-core/network.ts';
 import type { EventLoop } from './event-loop.ts';
 import type { Life } from './life.ts';
 
 /** A process that is on the network. */
-interface Place {
+interface Endpoint {
   readonly identity: PeerIdentity;
   readonly life: Life;
   readonly events: NetworkEvents;
@@ -27,15 +27,15 @@ interface Place {
 
 /** A request or transfer that waits for its response. */
 interface Waiting {
-  readonly way: string;
+  readonly link: string;
   readonly by: Life;
   readonly fail: (error: Error) => void;
 }
 
-export type Way = readonly [from: string, to: string];
+export type Link = readonly [from: string, to: string];
 
 /** The probability that a peer notices a crash quickly, through a connection reset. */
-const TELLS_OF_DEATH = 0.7;
+const RESET_PROBABILITY = 0.7;
 
 export interface NetworkParts {
   readonly loop: EventLoop;
@@ -45,14 +45,14 @@ export interface NetworkParts {
   readonly onSent: (from: string, to: string, message: Buffer) => void;
 }
 
-const wayOf = (from: string, to: string): string => `${from}>${to}`;
+const linkOf = (from: string, to: string): string => `${from}>${to}`;
 const pairOf = (one: string, other: string): string =>
-  one < other ? wayOf(one, other) : wayOf(other, one);
+  one < other ? linkOf(one, other) : linkOf(other, one);
 
 export class SimulatedNetworks {
   noise: Noise;
   readonly #parts: NetworkParts;
-  readonly #places = new Map<string, Place>();
+  readonly #endpoints = new Map<string, Endpoint>();
   readonly #up = new Set<string>();
   /** The number of active cuts on each link. */
   readonly #cuts = new Map<string, number>();
@@ -68,43 +68,43 @@ export class SimulatedNetworks {
   join(identity: PeerIdentity, life: Life, events: NetworkEvents): Network {
     const here = { identity, life, events };
     const { nodeId } = identity;
-    for (const other of this.#places.keys()) this.#lose(nodeId, other);
-    this.#places.set(nodeId, here);
-    for (const other of this.#places.keys()) this.#dialSoon(nodeId, other);
+    for (const other of this.#endpoints.keys()) this.#lose(nodeId, other);
+    this.#endpoints.set(nodeId, here);
+    for (const other of this.#endpoints.keys()) this.#dialSoon(nodeId, other);
     return new SimulatedNetwork(this, here);
   }
 
   /** Removes a process from the network. Its peers notice after a random delay. */
   leave(life: Life): void {
-    const gone = [...this.#places].find(([, place]) => place.life === life);
+    const gone = [...this.#endpoints].find(([, endpoint]) => endpoint.life === life);
     if (gone === undefined) return;
     const [nodeId] = gone;
-    this.#places.delete(nodeId);
+    this.#endpoints.delete(nodeId);
     for (const { by, fail } of this.#waiting)
       if (by === life) fail(new LinkLost('the network is stopped'));
     const { chance, loop } = this.#parts;
-    for (const other of this.#places.keys()) {
-      const notices = chance.happens(TELLS_OF_DEATH)
+    for (const other of this.#endpoints.keys()) {
+      const notices = chance.happens(RESET_PROBABILITY)
         ? chance.between(1, 30)
         : chance.between(500, 2_000);
       loop.after(notices, () => {
-        if (!this.#places.has(nodeId)) this.#lose(nodeId, other);
+        if (!this.#endpoints.has(nodeId)) this.#lose(nodeId, other);
       });
     }
   }
 
   /** Cuts directed links, and returns a function that undoes the cut. Cuts may overlap. */
-  cut(ways: readonly Way[]): () => void {
+  cut(links: readonly Link[]): () => void {
     const healed = this.#healed;
-    for (const way of ways) this.#count(way, 1);
+    for (const link of links) this.#count(link, 1);
     const { chance, loop } = this.#parts;
     loop.after(chance.between(200, 1_200), () => {
-      for (const [from, to] of ways) if (!this.isOpen(from, to)) this.#lose(from, to);
+      for (const [from, to] of links) if (!this.isOpen(from, to)) this.#lose(from, to);
     });
     return () => {
       if (healed !== this.#healed) return;
-      for (const way of ways) this.#count(way, -1);
-      for (const [from, to] of ways) this.#dialSoon(from, to);
+      for (const link of links) this.#count(link, -1);
+      for (const [from, to] of links) this.#dialSoon(from, to);
     };
   }
 
@@ -112,40 +112,40 @@ export class SimulatedNetworks {
   heal(): void {
     this.#healed += 1;
     this.#cuts.clear();
-    const ids = [...this.#places.keys()];
+    const ids = [...this.#endpoints.keys()];
     for (const from of ids) for (const to of ids) if (from < to) this.#dialSoon(from, to);
   }
 
   /** Drops the connections of a node, and reconnects them shortly afterwards. */
   reset(nodeId: string): void {
-    for (const other of this.#places.keys()) {
+    for (const other of this.#endpoints.keys()) {
       this.#lose(nodeId, other);
       this.#dialSoon(nodeId, other);
     }
   }
 
-  send({ identity: { nodeId: from }, identity }: Place, to: string, message: Buffer): void {
+  send({ identity: { nodeId: from }, identity }: Endpoint, to: string, message: Buffer): void {
     const { chance, onSent } = this.#parts;
     onSent(from, to, message);
     if (!this.reaches(from, to) || chance.happens(this.noise.loss)) return;
     const carry = (delay: number): void => {
       this.#parts.loop.after(delay, () => {
-        const place = this.#places.get(to);
-        if (place === undefined || !this.reaches(from, to)) return;
-        place.life.run(() => place.events.message(identity, message));
+        const endpoint = this.#endpoints.get(to);
+        if (endpoint === undefined || !this.reaches(from, to)) return;
+        endpoint.life.run(() => endpoint.events.message(identity, message));
       });
     };
     carry(this.#inOrder(from, to));
     if (chance.happens(this.noise.duplication)) carry(this.delay());
-    if (chance.happens(this.noise.replay)) carry(chance.between(0, REPLAY_MS_MOST));
+    if (chance.happens(this.noise.replay)) carry(chance.between(0, REPLAY_MS_MAX));
   }
 
-  async ask(here: Place, to: string, question: Buffer, within: number): Promise<Uint8Array> {
+  async ask(here: Endpoint, to: string, request: Buffer, within: number): Promise<Uint8Array> {
     const from = here.identity.nodeId;
-    const there = this.place(from, to);
+    const there = this.endpoint(from, to);
     return this.#answer(here, to, within, (resolve) => {
       this.carry(from, to, there.life, () => {
-        void there.events.request(here.identity, question).then((answer) => {
+        void there.events.request(here.identity, request).then((answer) => {
           const bytes = Buffer.from(answer);
           this.carry(to, from, here.life, () => resolve(bytes));
         });
@@ -154,13 +154,13 @@ export class SimulatedNetworks {
   }
 
   async transfer(
-    here: Place,
+    here: Endpoint,
     to: string,
     header: Buffer,
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<Uint8Array> {
     const from = here.identity.nodeId;
-    const there = this.place(from, to);
+    const there = this.endpoint(from, to);
     const pipe = new Pipe(there.life);
     return this.#answer(here, to, undefined, (resolve, reject) => {
       this.carry(from, to, there.life, () => {
@@ -177,11 +177,11 @@ export class SimulatedNetworks {
   }
 
   /** Returns the endpoint of `to`. @throws LinkLost if the nodes are not connected */
-  place(from: string, to: string): Place {
-    const place = this.#places.get(to);
-    if (place === undefined || !this.#up.has(pairOf(from, to)))
+  endpoint(from: string, to: string): Endpoint {
+    const endpoint = this.#endpoints.get(to);
+    if (endpoint === undefined || !this.#up.has(pairOf(from, to)))
       throw new LinkLost(`no link to ${to}`);
-    return place;
+    return endpoint;
   }
 
   /** Reports whether the nodes are connected and the link is open in this direction. */
@@ -197,13 +197,13 @@ export class SimulatedNetworks {
   /** Runs `deliver` after a network delay, unless the link is cut or the receiver has exited by then. */
   carry(from: string, to: string, life: Life, deliver: () => void): void {
     this.#parts.loop.after(this.delay(), () => {
-      if (this.reaches(from, to) && this.#places.get(to)?.life === life) life.run(deliver);
+      if (this.reaches(from, to) && this.#endpoints.get(to)?.life === life) life.run(deliver);
     });
   }
 
   /** Starts a request with `begin`, and waits for the response. Rejects on a timeout or a lost connection. */
   #answer(
-    { identity, life }: Place,
+    { identity, life }: Endpoint,
     to: string,
     within: number | undefined,
     begin: (resolve: (answer: Buffer) => void, reject: (error: Error) => void) => void,
@@ -213,7 +213,7 @@ export class SimulatedNetworks {
         end();
         life.run(() => reject(error));
       };
-      const waiting = { way: pairOf(identity.nodeId, to), by: life, fail };
+      const waiting = { link: pairOf(identity.nodeId, to), by: life, fail };
       const late = (): void => fail(new RequestTimeout(`no answer within ${within} ms`));
       const cancel = within === undefined ? () => undefined : life.after(within, late);
       const end = (): void => {
@@ -229,8 +229,8 @@ export class SimulatedNetworks {
   }
 
   async #feed(
-    here: Place,
-    there: Place,
+    here: Endpoint,
+    there: Endpoint,
     pipe: Pipe,
     chunks: AsyncIterable<Uint8Array>,
   ): Promise<void> {
@@ -240,7 +240,7 @@ export class SimulatedNetworks {
       await new Promise<void>((resolve) => {
         here.life.later(this.delay(), resolve);
       });
-      if (this.place(from, to) !== there || !this.isOpen(from, to))
+      if (this.endpoint(from, to) !== there || !this.isOpen(from, to))
         throw new LinkLost(`the way to ${to} is cut`);
       pipe.push(bytes);
     }
@@ -249,21 +249,21 @@ export class SimulatedNetworks {
 
   #inOrder(from: string, to: string): number {
     const { chance, loop } = this.#parts;
-    const way = wayOf(from, to);
+    const link = linkOf(from, to);
     let arrival = loop.now + this.delay();
     if (!chance.happens(this.noise.reordering))
-      arrival = Math.max(arrival, this.#newest.get(way) ?? 0);
-    this.#newest.set(way, arrival);
+      arrival = Math.max(arrival, this.#newest.get(link) ?? 0);
+    this.#newest.set(link, arrival);
     return arrival - loop.now;
   }
 
   isOpen(from: string, to: string): boolean {
-    return (this.#cuts.get(wayOf(from, to)) ?? 0) === 0;
+    return (this.#cuts.get(linkOf(from, to)) ?? 0) === 0;
   }
 
-  #count([from, to]: Way, by: number): void {
-    const way = wayOf(from, to);
-    this.#cuts.set(way, (this.#cuts.get(way) ?? 0) + by);
+  #count([from, to]: Link, by: number): void {
+    const link = linkOf(from, to);
+    this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + by);
   }
 
   #dialSoon(one: string, other: string): void {
@@ -273,7 +273,7 @@ export class SimulatedNetworks {
   }
 
   #connect(one: string, other: string): void {
-    const [here, there] = [this.#places.get(one), this.#places.get(other)];
+    const [here, there] = [this.#endpoints.get(one), this.#endpoints.get(other)];
     const pair = pairOf(one, other);
     if (here === undefined || there === undefined || this.#up.has(pair)) return;
     if (!this.isOpen(one, other) || !this.isOpen(other, one)) return;
@@ -285,9 +285,9 @@ export class SimulatedNetworks {
   #lose(one: string, other: string): void {
     const pair = pairOf(one, other);
     if (!this.#up.delete(pair)) return;
-    for (const { way, fail } of this.#waiting)
-      if (way === pair) fail(new LinkLost(`the link ${pair} is lost`));
-    const [here, there] = [this.#places.get(one), this.#places.get(other)];
+    for (const { link, fail } of this.#waiting)
+      if (link === pair) fail(new LinkLost(`the link ${pair} is lost`));
+    const [here, there] = [this.#endpoints.get(one), this.#endpoints.get(other)];
     here?.life.run(() => here.events.down(other, 'lost'));
     there?.life.run(() => there.events.down(one, 'lost'));
   }
@@ -295,9 +295,9 @@ export class SimulatedNetworks {
 
 class SimulatedNetwork implements Network {
   readonly #networks: SimulatedNetworks;
-  readonly #here: Place;
+  readonly #here: Endpoint;
 
-  constructor(networks: SimulatedNetworks, here: Place) {
+  constructor(networks: SimulatedNetworks, here: Endpoint) {
     this.#networks = networks;
     this.#here = here;
   }
@@ -314,12 +314,12 @@ class SimulatedNetwork implements Network {
     // Messages are not buffered.
   }
 
-  ask(to: string, question: Uint8Array, within: number): Promise<Uint8Array> {
-    return this.#networks.ask(this.#here, to, Buffer.from(question), within);
+  ask(to: string, request: Uint8Array, within: number): Promise<Uint8Array> {
+    return this.#networks.ask(this.#here, to, Buffer.from(request), within);
   }
 
-  askAddress(address: string, question: Uint8Array, within: number): Promise<Uint8Array> {
-    return this.ask(address, question, within);
+  askAddress(address: string, request: Uint8Array, within: number): Promise<Uint8Array> {
+    return this.ask(address, request, within);
   }
 
   transfer(to: string, header: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {

@@ -117,7 +117,7 @@ export interface Running {
 }
 
 /** The components that all engines of a node share. */
-interface Seat {
+interface EngineContext {
   readonly log: Log;
   readonly life: Life;
   readonly exchange: Exchange;
@@ -221,7 +221,7 @@ export class SimulatedNode {
       nodeId: id,
       clusterId: undefined,
       isNewCluster: false,
-      drawId: () => drawnId(chance),
+      drawId: () => generateId(chance),
       clock: life.clock,
       store: () => Promise.resolve(seams.store?.(store, disk, life) ?? store),
       scan: () => Promise.resolve(NO_SCAN),
@@ -258,9 +258,9 @@ export class SimulatedNode {
       onHandOver: () => undefined,
     });
     const runtime = this.#runtime(log, life, exchange);
-    const seat = { log, life, exchange, clocks, runtime };
+    const context = { log, life, exchange, clocks, runtime };
     const main: Group = await this.#group(log, life, MAIN, SIMULATED_PROJECTIONS, async (start) => {
-      engine = await this.#engine(seat, start, { order: preference.order });
+      engine = await this.#engine(context, start, { order: preference.order });
       return engine;
     });
     if (engine === undefined) throw new Error('the group has no engine');
@@ -286,7 +286,8 @@ export class SimulatedNode {
         this.#group(log, life, group, GROUP_PROJECTIONS[row.kind], (start) =>
           startFoundedEngine(
             { log, nodeId: id, voters: row.members, membersOfMain: () => main.members() },
-            () => this.#engine(seat, start, { timing: { ...this.parts.timing, quiesce_after: 8 } }),
+            () =>
+              this.#engine(context, start, { timing: { ...this.parts.timing, quiesce_after: 8 } }),
           ),
         ),
       askToReturn: (group, others) => {
@@ -410,12 +411,12 @@ export class SimulatedNode {
   }
 
   #engine(
-    seat: Seat,
+    context: EngineContext,
     start: Parameters<StartEngine>[0],
     ofRaft: Partial<RaftOptions>,
   ): Promise<GroupEngine> {
-    const { runtime, life } = seat;
-    const options = this.#raft(seat, start);
+    const { runtime, life } = context;
+    const options = this.#raft(context, start);
     if (runtime === undefined) return RaftEngine.start({ ...options, ...ofRaft });
     return EtcdEngine.start({
       ...options,
@@ -433,7 +434,10 @@ export class SimulatedNode {
     });
   }
 
-  #raft({ log, life, exchange, clocks }: Seat, start: Parameters<StartEngine>[0]): RaftOptions {
+  #raft(
+    { log, life, exchange, clocks }: EngineContext,
+    start: Parameters<StartEngine>[0],
+  ): RaftOptions {
     const { id, chance, timing, bounds, seams, watcher } = this.parts;
     return {
       ...start,
@@ -453,7 +457,7 @@ export class SimulatedNode {
 }
 
 /** Returns a seeded random id in the format of a UUID. */
-function drawnId(chance: Chance): string {
+function generateId(chance: Chance): string {
   const digits = (count: number): string =>
     Array.from({ length: count }, () => chance.below(16).toString(16)).join('');
   return [8, 4, 4, 4, 12].map(digits).join('-');

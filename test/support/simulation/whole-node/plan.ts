@@ -7,7 +7,7 @@ import type { Retention } from '../../../../src/log/snapshots/retention.ts';
 import type { Bounds, Timing } from '../../../../src/protocols/raft/core/input.ts';
 import {
   faultsOf,
-  type Happening,
+  type ScheduledFault,
   type PlanInCommon,
   sizeOf,
   type Wanted,
@@ -98,18 +98,18 @@ const WIDE: Bounds = {
 };
 
 /** The probability that a seed enables a fault kind. */
-const TAKES_PART = 0.3;
+const ENABLE_PROBABILITY = 0.3;
 /** Events of one kind per simulated second. */
 const PER_SECOND = 0.12;
 export const SAFETY_MS = 20_000;
 /** The largest skew at which the models rely on lease lengths. */
 const CLOCKS_AGREE_MS = 100;
 /** No fault starts before this time, so that the cluster can be founded first. */
-const PEACE_MS = 600;
+const FIRST_FAULT_MS = 600;
 
 export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
   const chance = new Chance(seed).named('whole nodes');
-  const faults = faultsOf(wanted.faults, { all: FAULTS, share: TAKES_PART, chance });
+  const faults = faultsOf(wanted.faults, { all: FAULTS, share: ENABLE_PROBABILITY, chance });
   const milliseconds = wanted.milliseconds ?? SAFETY_MS;
   const skew = faults.has('clocks') ? chance.named('skew').pick([50, 2_000, 600_000]) : 0;
   const { voters, spares } = sizeOf(wanted, {
@@ -122,35 +122,37 @@ export function drawPlan(seed: number, wanted: Wanted<Fault> = {}): Plan {
     spares,
     milliseconds,
     consensus: wanted.consensus,
-    ...drawEtcd(wanted, chance.named('etcd')),
+    ...generateEtcd(wanted, chance.named('etcd')),
     clients: chance.whole(2, 5),
     objects: chance.whole(2, 8),
     thinking: chance.pick([100, 400, 1_000]),
     leaseMs: chance.pick([3_000, 5_000, 60_000]),
-    noise: drawNoise(faults, chance.named('noise')),
+    noise: generateNoise(faults, chance.named('noise')),
     skew,
     isTimeSure: skew <= CLOCKS_AGREE_MS && !faults.has('clock_jump'),
-    disk: drawLatency(chance.named('disk')),
+    disk: generateLatency(chance.named('disk')),
     retention: faults.has('compaction')
       ? { kind: 'entries', entries: chance.named('compaction').whole(1, 100) }
       : { kind: 'all' },
-    timing: drawTiming(chance.named('timing')),
-    bounds: faults.has('small_bounds') ? drawBounds(chance.named('bounds')) : WIDE,
+    timing: generateTiming(chance.named('timing')),
+    bounds: faults.has('small_bounds') ? generateBounds(chance.named('bounds')) : WIDE,
     jobs: faults.has('jobs'),
-    upgradeAt: drawUpgrade(milliseconds, chance.named('upgrade')),
-    happenings: drawHappenings(faults, milliseconds, voters + spares, chance),
+    upgradeAt: generateUpgrade(milliseconds, chance.named('upgrade')),
+    happenings: generateFaults(faults, milliseconds, voters + spares, chance),
   };
 }
 
-function drawEtcd({ consensus }: Wanted<Fault>, chance: Chance): Pick<Plan, 'etcd'> {
-  return consensus === 'etcd' ? { etcd: ETCD_FAULTS.filter(() => chance.happens(TAKES_PART)) } : {};
+function generateEtcd({ consensus }: Wanted<Fault>, chance: Chance): Pick<Plan, 'etcd'> {
+  return consensus === 'etcd'
+    ? { etcd: ETCD_FAULTS.filter(() => chance.happens(ENABLE_PROBABILITY)) }
+    : {};
 }
 
-function drawUpgrade(milliseconds: number, chance: Chance): number {
-  return chance.pick([0, 0, chance.whole(PEACE_MS, milliseconds), Number.POSITIVE_INFINITY]);
+function generateUpgrade(milliseconds: number, chance: Chance): number {
+  return chance.pick([0, 0, chance.whole(FIRST_FAULT_MS, milliseconds), Number.POSITIVE_INFINITY]);
 }
 
-function drawTiming(chance: Chance): Timing {
+function generateTiming(chance: Chance): Timing {
   const election = chance.pick([150, 300]);
   return {
     heartbeat: election / 3,
@@ -165,7 +167,7 @@ function drawTiming(chance: Chance): Timing {
   };
 }
 
-function drawNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
+function generateNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
   const share = (fault: Fault, most: number): number =>
     faults.has(fault) ? chance.named(fault).between(0.01, most) : 0;
   const most = faults.has('delay') ? chance.named('delay').between(5, 60) : QUIET.delay.most;
@@ -178,12 +180,12 @@ function drawNoise(faults: ReadonlySet<Fault>, chance: Chance): Noise {
   };
 }
 
-function drawLatency(chance: Chance): Latency {
+function generateLatency(chance: Chance): Latency {
   const least = chance.between(0.2, 1);
   return { least, most: least + chance.pick([0.5, 2, 10]) };
 }
 
-function drawBounds(chance: Chance): Bounds {
+function generateBounds(chance: Chance): Bounds {
   return {
     in_flight_messages: chance.whole(1, 6),
     eager_messages: chance.whole(1, 3),
@@ -197,19 +199,19 @@ function drawBounds(chance: Chance): Bounds {
   };
 }
 
-function drawHappenings(
+function generateFaults(
   faults: ReadonlySet<Fault>,
   milliseconds: number,
   nodes: number,
   chance: Chance,
-): readonly Happening<TimedFault>[] {
-  const happenings: Happening<TimedFault>[] = [];
+): readonly ScheduledFault<TimedFault>[] {
+  const happenings: ScheduledFault<TimedFault>[] = [];
   for (const fault of TIMED.filter((kind) => faults.has(kind))) {
     const own = chance.named(`when ${fault}`);
     const count = 1 + own.below(1 + Math.ceil((milliseconds / 1000) * PER_SECOND * 2));
     for (let made = 0; made < count; made += 1)
       happenings.push({
-        at: own.whole(PEACE_MS, milliseconds),
+        at: own.whole(FIRST_FAULT_MS, milliseconds),
         fault,
         target: own.happens(0.4) ? 'leader' : own.below(nodes),
         lasts: own.pick([20, 150, 600, 2_000, 5_000]) + own.below(300),

@@ -8,7 +8,7 @@ import type { World } from './world.ts';
 
 /** The recovery deadline. It is far above the longest retry delay, the 5 s before a group reopens. */
 const BOUND_MS = 60_000;
-const LOOKS_EVERY_MS = 100;
+const POLL_MS = 100;
 
 export class Recovery {
   readonly #world: World;
@@ -30,7 +30,7 @@ export class Recovery {
     let missing: readonly string[] = ['nobody has looked'];
     const look = (): void => {
       missing = this.#missing();
-      if (missing.length > 0) loop.after(LOOKS_EVERY_MS, look);
+      if (missing.length > 0) loop.after(POLL_MS, look);
     };
     loop.after(0, look);
     await this.#world.runUntil(loop.now + BOUND_MS, () => missing.length === 0);

@@ -4,7 +4,7 @@ import type { Figures } from '../story.ts';
 import { MAIN, type Seams, type SimulatedNode } from './node.ts';
 import type { Plan } from './plan.ts';
 import { Recovery } from './recovery.ts';
-import { told } from './told.ts';
+import { formatError } from './format-error.ts';
 import { LINGERS_MS } from './trouble.ts';
 import { World } from './world.ts';
 
@@ -49,7 +49,7 @@ async function exit(world: World): Promise<void> {
     node.life.run(() => {
       node.stop().then(
         () => loop.after(LINGERS_MS, () => stopped(node)),
-        (error: unknown) => world.laws.tell('stopFailed', node, told(error)),
+        (error: unknown) => world.laws.tell('stopFailed', node, formatError(error)),
       );
     });
   const began = loop.now;

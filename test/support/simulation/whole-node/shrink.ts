@@ -4,14 +4,14 @@ import type { Seams } from './node.ts';
 import type { Plan } from './plan.ts';
 import { type Outcome, run } from './run.ts';
 
-const RUNS_MOST = 120;
+const RUNS_MAX = 120;
 const SHORTEST_MS = 1_000;
 
 export function shrink(failing: Plan, seams: Seams = {}): Promise<Shrunk<Plan, Outcome>> {
   return shrinkPlan<Plan, Outcome>(failing, {
     run: (plan, isRecorded) => run(plan, seams, isRecorded),
     candidates,
-    most: RUNS_MOST,
+    most: RUNS_MAX,
   });
 }
 

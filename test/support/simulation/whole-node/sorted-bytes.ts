@@ -18,35 +18,35 @@ export class SortedBytes {
   }
 
   set(key: string, value: Buffer): void {
-    if (!this.#values.has(key)) this.#keys.splice(this.#placeOf(key), 0, key);
+    if (!this.#values.has(key)) this.#keys.splice(this.#lowerBound(key), 0, key);
     this.#values.set(key, value);
   }
 
   delete(key: string): void {
-    if (this.#values.delete(key)) this.#keys.splice(this.#placeOf(key), 1);
+    if (this.#values.delete(key)) this.#keys.splice(this.#lowerBound(key), 1);
   }
 
   /** Returns the keys in [from, to], in order. */
   within(from: string, to: string): readonly string[] {
-    const begin = this.#placeOf(from);
+    const begin = this.#lowerBound(from);
     let end = begin;
     while (end < this.#keys.length && this.#keys[end]! <= to) end += 1;
     return this.#keys.slice(begin, end);
   }
 
   first(from: string, to: string): string | undefined {
-    const key = this.#keys[this.#placeOf(from)];
+    const key = this.#keys[this.#lowerBound(from)];
     return key !== undefined && key <= to ? key : undefined;
   }
 
   last(from: string, to: string): string | undefined {
-    const place = this.#placeOf(to);
+    const place = this.#lowerBound(to);
     const key = this.#keys[place] === to ? to : this.#keys[place - 1];
     return key !== undefined && key >= from ? key : undefined;
   }
 
   /** Returns the position of the first key that is not less than `key`. */
-  #placeOf(key: string): number {
+  #lowerBound(key: string): number {
     let [low, high] = [0, this.#keys.length];
     while (low < high) {
       const middle = (low + high) >> 1;

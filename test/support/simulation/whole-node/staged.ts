@@ -7,7 +7,7 @@ import type { SimulatedNode } from './node.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { World } from './world.ts';
 
-const PATIENCE_MS = 40_000;
+const TIMEOUT_MS = 40_000;
 
 export class Stage {
   readonly world: World;
@@ -52,7 +52,7 @@ export class Stage {
   async until(what: string, look: () => boolean): Promise<number> {
     const { world } = this;
     const began = world.loop.now;
-    await world.runUntil(began + PATIENCE_MS, look);
+    await world.runUntil(began + TIMEOUT_MS, look);
     expect(world.laws.violations).toEqual([]);
     if (!look()) throw new Error(`waited in vain: ${what}`);
     return world.loop.now - began;

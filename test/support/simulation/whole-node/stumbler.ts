@@ -16,14 +16,14 @@ export class Stumbler {
     this.#cluster = cluster;
     this.#clients = clients;
     this.#chance = cluster.chance.named('stumbler');
-    if (cluster.plan.clients > 0) void this.#live();
+    if (cluster.plan.clients > 0) void this.#run();
   }
 
   stop(): void {
     this.#stopped = true;
   }
 
-  async #live(): Promise<void> {
+  async #run(): Promise<void> {
     while (!this.#stopped) {
       await this.#cluster.sleep(this.#chance.between(0, EVERY_MS * 2));
       const data = { way: this.#chance.pick(WAYS) };

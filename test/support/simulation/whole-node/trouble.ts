@@ -7,16 +7,16 @@ import type { Members } from '../../../../src/log/format/members.ts';
 import { Chance } from '../raft-core/chance.ts';
 import { QUIET } from '../raft-core/network.ts';
 import { durableBounds, durableHardState, groupsOn } from './durable.ts';
-import type { Way } from './network.ts';
+import type { Link } from './network.ts';
 import { MAIN, type SimulatedNode } from './node.ts';
-import type { Happening } from '../plan-in-common.ts';
+import type { ScheduledFault } from '../plan-in-common.ts';
 import type { TimedFault } from './plan.ts';
-import { told } from './told.ts';
+import { formatError } from './format-error.ts';
 import type { Administrator } from './administrator.ts';
 import type { Follower } from './follower.ts';
 import type { Cluster } from './cluster.ts';
 
-interface Affliction {
+interface Injection {
   readonly target: SimulatedNode;
   readonly lasts: number;
   readonly chance: Chance;
@@ -41,15 +41,15 @@ const WITNESSED_MS = 100;
 /** The key prefixes that `rotten_disk` corrupts. */
 const ROT = ['e/', 'h/', 'b/', 'f/'];
 
-export class Trouble {
+export class FaultInjector {
   readonly #cluster: Cluster;
   readonly #administrator: Administrator;
   readonly #follower: Follower;
-  readonly #afflictions: { readonly [F in TimedFault]: (affliction: Affliction) => void } = {
-    partition: (affliction) => this.#cutFor(affliction, this.#sides(affliction)),
-    one_way: (affliction) => this.#cutFor(affliction, this.#oneWay(affliction)),
-    bridge: (affliction) => this.#cutFor(affliction, this.#aroundBridge(affliction)),
-    flapping: (affliction) => this.#flap(affliction),
+  readonly #injectors: { readonly [F in TimedFault]: (injection: Injection) => void } = {
+    partition: (injection) => this.#cutFor(injection, this.#sides(injection)),
+    one_way: (injection) => this.#cutFor(injection, this.#oneWay(injection)),
+    bridge: (injection) => this.#cutFor(injection, this.#aroundBridge(injection)),
+    flapping: (injection) => this.#flap(injection),
     crash: ({ target, lasts }) => this.#down(target, lasts, () => target.kill()),
     power_cut: ({ target, lasts }) => this.#down(target, lasts, () => target.powerCut()),
     blackout: ({ lasts, chance }) => {
@@ -84,13 +84,13 @@ export class Trouble {
       this.#healDisk(target, lasts);
     },
     wiped_disk: ({ target, lasts }) => {
-      if (this.#maySpare(target)) this.#down(target, lasts, () => this.#wipe(target));
+      if (this.#canLoseStore(target)) this.#down(target, lasts, () => this.#wipe(target));
     },
     rotten_disk: ({ target, lasts, chance }) => {
-      if (this.#maySpare(target)) this.#down(target, lasts, () => this.#rot(target, chance));
+      if (this.#canLoseStore(target)) this.#down(target, lasts, () => this.#rot(target, chance));
     },
     forgetful_disk: ({ target, lasts }) => {
-      if (target.life.isRunning && this.#maySpare(target))
+      if (target.life.isRunning && this.#canLoseStore(target))
         this.#down(target, lasts, () => this.#forget(target));
     },
     rotten_derived: ({ target, lasts, chance }) => {
@@ -109,7 +109,7 @@ export class Trouble {
     transfer: ({ target, chance }) => this.#transfer(target, chance),
     reset: ({ target }) => this.#cluster.networks.reset(target.id),
     snapshot: ({ target }) => this.#snapshot(target),
-    membership: ({ chance }) => this.#administrator.wish(chance.below(2 ** 31)),
+    membership: ({ chance }) => this.#administrator.changeMembers(chance.below(2 ** 31)),
   };
   /** Nodes that are allowed to fail, because a disk fault was injected. */
   readonly #excused = new Set<SimulatedNode>();
@@ -123,8 +123,8 @@ export class Trouble {
     this.#administrator = administrator;
     this.#follower = follower;
     this.#clocks = cluster.nodes.map(({ parts }) => parts.oscillator.skew);
-    for (const happening of cluster.plan.happenings)
-      cluster.loop.after(happening.at, () => this.#happen(happening));
+    for (const scheduled of cluster.plan.happenings)
+      cluster.loop.after(scheduled.at, () => this.#inject(scheduled));
   }
 
   /** Ends all faults, and restarts the nodes that are down. */
@@ -137,7 +137,7 @@ export class Trouble {
       node.parts.disk.become({ kind: 'sound', latency: plan.disk });
       node.parts.oscillator.skew = this.#clocks[place]!;
       node.life.continue();
-      if (!node.isUp) this.#comeBack(node, RESTART_MS);
+      if (!node.isUp) this.#scheduleRestart(node, RESTART_MS);
     }
   }
 
@@ -160,23 +160,23 @@ export class Trouble {
   ended(node: SimulatedNode, isDamage: boolean): void {
     node.kill();
     if (isDamage) this.#wipe(node);
-    this.#comeBack(node, RESTART_MS);
+    this.#scheduleRestart(node, RESTART_MS);
   }
 
-  #happen({ fault, target, lasts, draw }: Happening<TimedFault>): void {
+  #inject({ fault, target, lasts, draw }: ScheduledFault<TimedFault>): void {
     if (this.#over) return;
     const { nodes, leader, story } = this.#cluster;
     const node = target === 'leader' ? leader : nodes[target % nodes.length];
     if (node === undefined) return;
     story.figures.count(`fault ${fault}`);
     this.#cluster.note(() => `── ${fault} at ${node.id} for ${lasts} ms`);
-    this.#afflictions[fault]({ target: node, lasts, chance: new Chance(draw) });
+    this.#injectors[fault]({ target: node, lasts, chance: new Chance(draw) });
   }
 
-  #cutFor({ lasts }: Pick<Affliction, 'lasts'>, ways: readonly Way[]): void {
+  #cutFor({ lasts }: Pick<Injection, 'lasts'>, links: readonly Link[]): void {
     if (this.#over) return;
-    this.#cluster.note(() => `cut: ${ways.map(([from, to]) => `${from}>${to}`).join(' ')}`);
-    const mend = this.#cluster.networks.cut(ways);
+    this.#cluster.note(() => `cut: ${links.map(([from, to]) => `${from}>${to}`).join(' ')}`);
+    const mend = this.#cluster.networks.cut(links);
     this.#cluster.loop.after(lasts, () => {
       this.#cluster.note(() => 'mended');
       mend();
@@ -184,59 +184,59 @@ export class Trouble {
   }
 
   /** Returns the links to cut in order to isolate the target, or to split the nodes at random. */
-  #sides({ target, chance }: Affliction): readonly Way[] {
+  #sides({ target, chance }: Injection): readonly Link[] {
     const alone = chance.happens(0.5);
     const side = new Set(
       this.#cluster.nodes
         .filter((node) => (alone ? node === target : chance.happens(0.5)))
         .map(({ id }) => id),
     );
-    return this.#ways().filter(([from, to]) => side.has(from) !== side.has(to));
+    return this.#links().filter(([from, to]) => side.has(from) !== side.has(to));
   }
 
-  #oneWay({ target, chance }: Affliction): readonly Way[] {
+  #oneWay({ target, chance }: Injection): readonly Link[] {
     const end = chance.pick([0, 1]);
     const share = chance.pick([0.5, 1]);
-    return this.#ways().filter((way) => way[end] === target.id && chance.happens(share));
+    return this.#links().filter((link) => link[end] === target.id && chance.happens(share));
   }
 
   /** Returns the links to cut so that only the target connects two random sides. */
-  #aroundBridge({ target: { id }, chance }: Affliction): readonly Way[] {
+  #aroundBridge({ target: { id }, chance }: Injection): readonly Link[] {
     const side = new Set(
       this.#cluster.nodes.filter(() => chance.happens(0.5)).map((node) => node.id),
     );
-    return this.#ways().filter(
+    return this.#links().filter(
       ([from, to]) => from !== id && to !== id && side.has(from) !== side.has(to),
     );
   }
 
-  #flap({ target, chance, lasts }: Affliction): void {
-    const ways = this.#ways().filter((way) => way.includes(target.id) && chance.happens(0.6));
+  #flap({ target, chance, lasts }: Injection): void {
+    const links = this.#links().filter((link) => link.includes(target.id) && chance.happens(0.6));
     for (let begin = 0; begin < lasts; begin += chance.whole(100, 500)) {
       const short = chance.whole(20, 300);
-      this.#cluster.loop.after(begin, () => this.#cutFor({ lasts: short }, ways));
+      this.#cluster.loop.after(begin, () => this.#cutFor({ lasts: short }, links));
     }
   }
 
-  #ways(): readonly Way[] {
+  #links(): readonly Link[] {
     const ids = this.#cluster.nodes.map(({ id }) => id);
-    return ids.flatMap((from) => ids.filter((to) => to !== from).map((to): Way => [from, to]));
+    return ids.flatMap((from) => ids.filter((to) => to !== from).map((to): Link => [from, to]));
   }
 
   #down(target: SimulatedNode, lasts: number, how: () => void): void {
     if (!target.isUp) return;
     target.kill();
     how();
-    this.#comeBack(target, lasts);
+    this.#scheduleRestart(target, lasts);
   }
 
-  #comeBack(target: SimulatedNode, after: number): void {
+  #scheduleRestart(target: SimulatedNode, after: number): void {
     const { lives } = target;
     this.#cluster.loop.after(Math.max(1, after), () => {
       if (target.isUp || target.lives !== lives) return;
       const { disk } = target.parts;
       // A node cannot start on a failing disk, so try again later.
-      if (disk.isFailing) return this.#comeBack(target, RESTART_MS);
+      if (disk.isFailing) return this.#scheduleRestart(target, RESTART_MS);
       this.#excused.delete(target);
       target.start();
     });
@@ -267,14 +267,14 @@ export class Trouble {
       if (target.life !== life || life.isOver) return;
       this.#cluster.laws.tell('stopped', target, life);
       target.kill();
-      this.#comeBack(target, lasts);
+      this.#scheduleRestart(target, lasts);
     });
   }
 
   #stopFailed(target: SimulatedNode, error: unknown): void {
     // An injected disk fault may make the stop fail. The process exits anyway.
     if (this.excuses(target, false)) this.ended(target, false);
-    else this.#cluster.laws.tell('stopFailed', target, told(error));
+    else this.#cluster.laws.tell('stopFailed', target, formatError(error));
   }
 
   #pause(target: SimulatedNode, lasts: number): void {
@@ -294,7 +294,7 @@ export class Trouble {
     target.kill();
     this.#wipe(target);
     target.voters = this.#cluster.nodes.map(({ id }) => id).filter((id) => id !== target.id);
-    this.#comeBack(target, RESTART_MS);
+    this.#scheduleRestart(target, RESTART_MS);
   }
 
   #wipe(target: SimulatedNode): void {
@@ -312,18 +312,18 @@ export class Trouble {
     const prefix = chance.pick(ROT);
     const isDone = chance.happens(0.6) ? disk.flip(prefix) : disk.lose(prefix);
     if (!isDone) return;
-    this.#distrust(target);
+    this.#markCorrupted(target);
   }
 
   /** Silently drops the newest confirmed writes. */
   #forget(target: SimulatedNode): void {
     if (!target.parts.disk.forget(this.#cluster.loop.now - WITNESSED_MS)) return;
     this.#cluster.story.figures.count('newest forgotten');
-    this.#distrust(target);
+    this.#markCorrupted(target);
   }
 
   /** Marks the store as lost, whether or not the node detects the damage. */
-  #distrust(target: SimulatedNode): void {
+  #markCorrupted(target: SimulatedNode): void {
     this.#cluster.lostStores.add(target.storeId);
     this.#cluster.corrupted.add(target);
     this.#excused.add(target);
@@ -343,14 +343,14 @@ export class Trouble {
     const floors = groupsOn(disk).map((group) => durableBounds(disk, group).floor);
     const isTrimmed = this.#cluster.plan.retention.kind !== 'all';
     const isNeeded = isTrimmed || floors.some((floor) => floor > 0);
-    if (isNeeded && !this.#maySpare(target)) return;
+    if (isNeeded && !this.#canLoseStore(target)) return;
     if (!disk.flipInFile('.snapshot')) return;
     this.#cluster.story.figures.count('snapshot rotten');
-    if (isNeeded) this.#distrust(target);
+    if (isNeeded) this.#markCorrupted(target);
   }
 
   /** Reports whether another intact store has all the entries that the remaining stores have compacted. */
-  #sparesHistory(target: SimulatedNode): boolean {
+  #historySurvives(target: SimulatedNode): boolean {
     const { nodes, lostStores, plan } = this.#cluster;
     if (plan.retention.kind !== 'all') return true;
     const bounds = nodes
@@ -361,9 +361,9 @@ export class Trouble {
   }
 
   /** Reports whether every configuration on any disk keeps a majority without the target's store. */
-  #maySpare(target: SimulatedNode): boolean {
+  #canLoseStore(target: SimulatedNode): boolean {
     const { nodes, plan } = this.#cluster;
-    if (this.#administrator.isWaiting || !this.#sparesHistory(target)) return false;
+    if (this.#administrator.isWaiting || !this.#historySurvives(target)) return false;
     // Job groups replace a lost voter slowly, and cannot survive a second loss meanwhile.
     if (plan.jobs && this.#cluster.lostStores.size > 0) return false;
     return nodes.every(({ parts: { disk } }) => {

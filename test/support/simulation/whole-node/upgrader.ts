@@ -29,10 +29,10 @@ export class Upgrader {
 
   async #upgrade(): Promise<void> {
     this.#isPending = true;
-    while (!this.#cluster.nodes.some((node) => rulesAt(node) === RULES_VERSION)) {
+    while (!this.#cluster.nodes.some((node) => node.rulesVersion === RULES_VERSION)) {
       const { leader } = this.#cluster;
       if (leader !== undefined) {
-        const data = { version: rulesAt(leader) + 1 };
+        const data = { version: leader.rulesVersion + 1 };
         await this.#clients.command(leader, {
           type: 'raise_rules_version',
           data,

@@ -9,8 +9,8 @@ import { Jobs } from './jobs.ts';
 import type { Seams, SimulatedNode } from './node.ts';
 import type { Plan } from './plan.ts';
 import { Stumbler } from './stumbler.ts';
-import { told } from './told.ts';
-import { Trouble } from './trouble.ts';
+import { formatError } from './format-error.ts';
+import { FaultInjector } from './trouble.ts';
 import { Upgrader } from './upgrader.ts';
 
 export class World extends Cluster {
@@ -20,7 +20,7 @@ export class World extends Cluster {
   readonly stumbler: Stumbler;
   readonly administrator: Administrator;
   readonly upgrader: Upgrader;
-  readonly trouble: Trouble;
+  readonly trouble: FaultInjector;
 
   constructor(plan: Plan, seams: Seams, recorded: boolean) {
     super(plan, seams, recorded);
@@ -30,7 +30,7 @@ export class World extends Cluster {
     this.stumbler = new Stumbler(this, this.clients);
     this.administrator = new Administrator(this);
     this.upgrader = new Upgrader(this, this.clients);
-    this.trouble = new Trouble(this, this.administrator, this.follower);
+    this.trouble = new FaultInjector(this, this.administrator, this.follower);
     const when = this.chance.named('starts');
     for (const [place, node] of this.nodes.entries()) {
       const isSpare = place >= plan.voters;
@@ -44,7 +44,7 @@ export class World extends Cluster {
     this.story.figures.count('a process ended by itself');
     const isDamage = fault instanceof LogError && fault.code === 'damaged';
     if (!this.trouble.excuses(node, isDamage)) {
-      this.break('no node fails by itself', `${node.id}: ${told(fault)}`);
+      this.break('no node fails by itself', `${node.id}: ${formatError(fault)}`);
       return;
     }
     const { life } = node;

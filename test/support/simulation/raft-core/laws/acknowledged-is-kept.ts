@@ -1,24 +1,24 @@
 /** A follower never drops an entry in the term in which it acknowledged that entry. */
 import type { Law } from '../law.ts';
 
-interface Told {
+interface Acknowledgement {
   readonly term: number;
   readonly match: number;
 }
 
 export function acknowledgedIsKept(_observed: unknown, broken: (how: string) => void): Law {
-  const told = new Map<string, Told>();
+  const acknowledged = new Map<string, Acknowledgement>();
   return {
     name: 'acknowledged is kept',
     sent: ({ store }, message) => {
       if (message.kind !== 'append_entries_response' || !message.success) return;
       const { term, match } = message;
-      const known = told.get(store);
-      if (known === undefined || known.term < term) told.set(store, { term, match });
-      else if (known.term === term && known.match < match) told.set(store, { term, match });
+      const known = acknowledged.get(store);
+      if (known === undefined || known.term < term) acknowledged.set(store, { term, match });
+      else if (known.term === term && known.match < match) acknowledged.set(store, { term, match });
     },
     wrote: (host, { hard, truncate_from: from, snapshot }) => {
-      const known = told.get(host.store);
+      const known = acknowledged.get(host.store);
       const term = hard?.term ?? host.disk.issued.hard.term;
       if (known?.term !== term) return;
       const cut = snapshot === undefined ? from : snapshot.index + 1;

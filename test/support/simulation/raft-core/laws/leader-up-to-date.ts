@@ -22,7 +22,7 @@ export function leaderUpToDate(_observed: unknown, broken: (how: string) => void
       const candidate = candidates.get(`${message.asker} ${message.question}`);
       if (candidate !== undefined && isBehind(candidate, last))
         broken(
-          `${host.id}, whose log ends at ${told(last)}, votes for ${message.to} of ${told(candidate)}`,
+          `${host.id}, whose log ends at ${formatEntryId(last)}, votes for ${message.to} of ${formatEntryId(candidate)}`,
         );
     },
   };
@@ -37,6 +37,6 @@ function isBehind(one: EntryId, other: EntryId): boolean {
   return one.term < other.term || (one.term === other.term && one.index < other.index);
 }
 
-function told({ term, index }: EntryId): string {
+function formatEntryId({ term, index }: EntryId): string {
   return `${term}.${index}`;
 }

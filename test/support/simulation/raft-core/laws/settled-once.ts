@@ -3,14 +3,14 @@
  * and a refused or superseded write is never applied.
  */
 import type { EntryId } from '../../../../../src/protocols/raft/core/entry.ts';
-import type { Asked } from '../asked.ts';
+import type { CoreRequest } from '../request.ts';
 import { kindOf, numberOf } from '../frames.ts';
 import type { Law, Observed } from '../law.ts';
 
 export function settledOnce({ chronicle }: Observed, broken: (how: string) => void): Law {
   const never = new Set<number>();
   const seen = new Set<number>();
-  const stands = (asked: Asked, place: EntryId): void => {
+  const stands = (asked: CoreRequest, place: EntryId): void => {
     const entry = chronicle.at(place.index)?.entry;
     if (entry?.term !== place.term || numberOf(entry.frame) !== asked.number)
       broken(`${asked.host.id} says ${asked.id} is at ${place.term}.${place.index}, and it is not`);

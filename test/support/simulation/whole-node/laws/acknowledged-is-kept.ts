@@ -5,7 +5,7 @@ import type { ProposalResponse } from '../../../../../src/protocols/group/propos
 import type { Law, Observed } from '../law.ts';
 import { MAIN } from '../node.ts';
 
-interface Told {
+interface Acknowledgement {
   readonly group: GroupId;
   readonly index: number;
   readonly command: Command;
@@ -15,16 +15,16 @@ export function acknowledgedIsKept(
   { chronicles, nodes }: Observed,
   broken: (how: string) => void,
 ): Law {
-  const told: Told[] = [];
+  const acknowledged: Acknowledgement[] = [];
   return {
     name: 'acknowledged is never lost',
     answered: (_node, command, answer, group) => {
       // A deduplicated response carries the index of the lookup, not that of the original entry.
       if (answer.kind === 'answered' && !isFromMemory(answer))
-        told.push({ group, index: answer.index, command });
+        acknowledged.push({ group, index: answer.index, command });
     },
     ended: () => {
-      const missing = told.filter(({ group, index, command }) => {
+      const missing = acknowledged.filter(({ group, index, command }) => {
         const decided = chronicles.of(group).at(index);
         return decided === undefined || !isSame(decodeEntry(decided.frame), command);
       });

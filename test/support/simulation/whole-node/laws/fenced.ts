@@ -10,7 +10,7 @@ interface Grant {
 }
 
 /** The fields of lock and work facts that this law reads. */
-interface Told {
+interface GrantFact {
   readonly type: string;
   readonly name?: string;
   readonly work_id?: string;
@@ -35,7 +35,7 @@ const ENDS: ReadonlySet<string> = new Set([
 
 export function fenced(_observed: unknown, broken: (how: string) => void): Law {
   const standings = new Map<string, Grant>();
-  const grant = (what: string, fact: Told, at: number): void => {
+  const grant = (what: string, fact: GrantFact, at: number): void => {
     const { token = 0, deadline_at: deadline = 0 } = fact;
     const holder = fact.owner ?? fact.node_id;
     const before = standings.get(what);
@@ -50,7 +50,7 @@ export function fenced(_observed: unknown, broken: (how: string) => void): Law {
     name: 'I5: fenced',
     decided: (group, { at }, outcome) => {
       if (outcome.kind !== 'applied') return;
-      for (const fact of outcome.facts as readonly Told[]) {
+      for (const fact of outcome.facts as readonly GrantFact[]) {
         const what = `${group.id}@${group.incarnation} ${fact.name ?? fact.work_id}`;
         if (GRANTS.has(fact.type)) grant(what, fact, at);
         const standing = standings.get(what);

@@ -1,7 +1,7 @@
 /** I5: no lease expires before its deadline in log time, and the log time of `main` never decreases. */
 import type { Law } from '../law.ts';
 
-interface Told {
+interface GrantFact {
   readonly type: string;
   readonly name?: string;
   readonly work_id?: string;
@@ -27,7 +27,7 @@ export function leasesAreKept(_observed: unknown, broken: (how: string) => void)
         last = at;
       }
       if (outcome.kind !== 'applied') return;
-      for (const fact of outcome.facts as readonly Told[]) {
+      for (const fact of outcome.facts as readonly GrantFact[]) {
         const what = `${group.id}@${group.incarnation} ${fact.name ?? fact.work_id}`;
         if (EXTENDS.has(fact.type) && fact.deadline_at !== undefined)
           deadlines.set(what, fact.deadline_at);

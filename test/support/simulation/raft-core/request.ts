@@ -1,11 +1,11 @@
 /** A request to a core. Each request is settled once, or is lost when its process dies. */
 import type { HostState } from './host-state.ts';
 
-export type AskedKind = 'write' | 'read' | 'change' | 'transfer';
+export type RequestKind = 'write' | 'read' | 'change' | 'transfer';
 
-export interface Asked {
+export interface CoreRequest {
   readonly id: number;
-  readonly kind: AskedKind;
+  readonly kind: RequestKind;
   readonly host: HostState;
   /** The value of `host.life` when the request was made. */
   readonly life: number;
