@@ -5,7 +5,7 @@
  *            ┌──────────── link ────────────┐
  *  dialler ──┼──▶ there: open, slow, held ──┼──▶ target
  *            ┼◀── back:  open, slow, held ◀─┼──
- *            └── cut: reset all sockets ─ ──┘
+ *            └── cut: reset all sockets ────┘
  * ```
  *
  * `held` imitates packet loss: neither data nor a close arrives until the hold ends, and then everything is delivered.

@@ -22,7 +22,7 @@ export interface PlanInCommon<Fault extends string = string> {
   readonly voters: number;
   /** The number of nodes that start outside the group. */
   readonly spares: number;
-  /** Length of the safety phase. */
+  /** Length of the fault phase. */
   readonly milliseconds: number;
   readonly clients: number;
   readonly noise: Noise;

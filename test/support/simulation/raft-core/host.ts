@@ -10,7 +10,7 @@
  *                         └─▶ next_wake
  * ```
  *
- * A crash loses the core, the state machine and unsynced writes. A paused host queues its inputs.
+ * A crash loses the core and the state machine, and may lose unsynced writes. A paused host queues its inputs.
  */
 import type { Entry } from '../../../../src/protocols/raft/core/entry.ts';
 import { EMPTY_CONFIGURATION as NO_MEMBERS } from '../../../../src/protocols/raft/core/configuration.ts';

@@ -17,7 +17,7 @@ import { Chance } from './chance.ts';
 import type { Latency } from './disk.ts';
 import { type Noise, QUIET } from './network.ts';
 
-/** Conditions that hold during the whole safety phase. */
+/** Conditions that hold during the whole fault phase. */
 const CONDITIONS = [
   'loss',
   'duplication',

@@ -17,7 +17,7 @@ import type { Latency } from '../raft-core/disk.ts';
 import { type Noise, QUIET } from '../raft-core/network.ts';
 import { ETCD_FAULTS, type EtcdFault } from './etcd.ts';
 
-/** Conditions that hold during the whole safety phase. */
+/** Conditions that hold during the whole fault phase. */
 const CONDITIONS = [
   'loss',
   'duplication',
