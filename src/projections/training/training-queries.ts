@@ -1,29 +1,35 @@
 /** Queries for training configurations. */
+import { z } from 'zod';
 import { type Page, pageOfRows, type PageRequest } from '../tables/page.ts';
-import type { WorkView } from '../work-queue/queries.ts';
-import { type Thresholds, thresholdsIn, TRAINING, type TrainingRow } from './training-table.ts';
+import { RequirementsView } from '../work-queue/items/work-row.ts';
+import { COUNT, TIME } from '../state-machine/fields.ts';
+import { THRESHOLDS, thresholdsIn, TRAINING, type TrainingRow } from './training-table.ts';
 import {
   dueAt,
   newGames,
   priorityOf,
   stateOf,
   type TablesAt,
+  TRAINING_STATES,
   type TrainingState,
 } from './trigger.ts';
 
-export interface TrainingView extends Omit<
-  TrainingRow,
-  'trained_games' | 'run_games' | 'requires'
-> {
-  readonly requires: WorkView['requires'];
-  readonly state: TrainingState;
-  readonly new_games: number;
-  /** The priority that a run would get if it were triggered now. */
-  readonly priority: number;
-  /** The time at which the next run is due without further reports, or null if waiting alone triggers no run. */
-  readonly due_at: number | null;
-  readonly thresholds: Thresholds;
-}
+export const Training = TRAINING.schema
+  .omit({ trained_games: true, run_games: true })
+  .extend({
+    requires: RequirementsView,
+    state: z
+      .enum(TRAINING_STATES)
+      .describe('Why no run is triggered; `ready`: one is about to be.'),
+    new_games: COUNT.describe('Games that no completed run has used.'),
+    priority: COUNT.describe('The priority that a run would get now.'),
+    due_at: TIME.nullable().describe(
+      'When the next run comes without further reports; null: time alone brings none.',
+    ),
+    thresholds: THRESHOLDS.describe('The settings in force.'),
+  })
+  .meta({ id: 'Training', description: 'A configuration that models are trained for.' });
+export type TrainingView = Readonly<z.output<typeof Training>>;
 
 export function trainingView(now: TablesAt, config: string): TrainingView | undefined {
   const row = now.tables.of(TRAINING).get(config);

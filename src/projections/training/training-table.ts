@@ -2,9 +2,14 @@
 import { z } from 'zod';
 import { assert } from '../../base/assert.ts';
 import type { ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
-import type { TableDefinition } from '../tables/table.ts';
-import type { Json, Requirements } from '../work-queue/items/work-item.ts';
+import { STORED_REQUIREMENTS } from '../work-queue/items/work-row.ts';
 import { countedColumns } from '../tables/row-bytes.ts';
+import { CHANGED_INDEX, COUNT, IDENTIFIER, TIME, timeWhen } from '../state-machine/fields.ts';
+import { JSON_OBJECT } from '../work-queue/items/work-item.ts';
+import { defineTable, type RowOf } from '../tables/define-table.ts';
+
+/** The rules version that introduced training. */
+export const TRAINING_SINCE = 2;
 
 /** The maximum number of configurations. The leader scans all of them on each check for due duties. */
 export const CONFIGS_MAX = 256;
@@ -18,59 +23,36 @@ export const CONFIG = z
   .regex(/^[A-Za-z0-9._-]{1,64}$/)
   .describe('The name of a training configuration, such as `hex8_2p`.');
 
-export interface TrainingRow {
-  readonly config: string;
-  /** The queue to which runs are added. */
-  readonly queue: string;
-  readonly requires: Requirements;
-  readonly parameters: Json;
-  readonly games: number;
-  /** The value of `games` when the last completed run was triggered. A failed run consumes no games. */
-  readonly trained_games: number;
-  /** The completion time of the last completed run, or the creation time of the configuration if there is none. */
-  readonly fresh_at: number;
-  /**
-   * The id of the newest run. `triggered_at` is its trigger time, and `run_games` the value of `games` at that time.
-   */
-  readonly work_id: string | null;
-  readonly triggered_at: number | null;
-  readonly run_games: number;
-  readonly completed_runs: number;
-  readonly stagnant_runs: number;
-  /** The model of a completed run that has no rating yet. */
-  readonly candidate: { readonly model: string | null } | null;
-  /** The promoted model. `elo` is its rating. */
-  readonly model: string | null;
-  readonly elo: number | null;
-  /** Updated by operator commands only, not by reports or runs. */
-  readonly changed_index: number;
-}
-
-export const TRAINING: TableDefinition<TrainingRow> = {
+export const TRAINING = defineTable({
   name: 'training',
   key: (row) => row.config,
-  columns: [
-    'config',
-    'queue',
-    'requires',
-    'parameters',
-    'games',
-    'trained_games',
-    'fresh_at',
-    'work_id',
-    'triggered_at',
-    'run_games',
-    'completed_runs',
-    'stagnant_runs',
-    'candidate',
-    'model',
-    'elo',
-    'changed_index',
-  ],
-  since: 2,
+  columns: {
+    config: CONFIG,
+    queue: IDENTIFIER.describe('The queue that runs are added to.'),
+    requires: STORED_REQUIREMENTS.describe('What a worker needs to claim a run.'),
+    parameters: JSON_OBJECT.describe('Passed on in the `config` of each run.'),
+    games: COUNT.describe('All games that were reported.'),
+    // A failed run consumes no games.
+    trained_games: COUNT.describe('`games` when the last completed run was triggered.'),
+    fresh_at: timeWhen('the last run was completed, or else the configuration was added'),
+    work_id: z.string().nullable().describe('The newest run.'),
+    triggered_at: TIME.nullable().describe('When the newest run was triggered.'),
+    run_games: COUNT.describe('`games` when the newest run was triggered.'),
+    completed_runs: COUNT.describe('Runs that were completed.'),
+    stagnant_runs: COUNT.describe('Runs in a row that gained too little.'),
+    candidate: z
+      .object({ model: z.string().nullable().describe('Its name, if the run gave one.') })
+      .nullable()
+      .describe('The model of a completed run that waits for its rating.'),
+    model: z.string().nullable().describe('The promoted model.'),
+    elo: z.int().nullable().describe('The rating of the promoted model.'),
+    changed_index: CHANGED_INDEX.describe('The ETag. Reports and runs do not change it.'),
+  },
+  since: TRAINING_SINCE,
   indexes: { by_name: [] },
   heavy: countedColumns('requires', 'parameters'),
-};
+});
+export type TrainingRow = RowOf<typeof TRAINING>;
 
 export function trainingRow(tables: ReadonlyTables, config: string): TrainingRow {
   const row = tables.of(TRAINING).get(config);
@@ -112,12 +94,12 @@ export const DEFAULT_THRESHOLDS: Thresholds = {
   max_stagnant_runs: 3,
 };
 
-export const TRAINING_THRESHOLDS: TableDefinition<Thresholds> = {
+export const TRAINING_THRESHOLDS = defineTable({
   name: 'training_thresholds',
   key: () => 'thresholds',
-  columns: ['min_games', 'interval_ms', 'stale_ms', 'min_elo_gain', 'max_stagnant_runs'],
-  since: 2,
-};
+  columns: THRESHOLDS.shape,
+  since: TRAINING_SINCE,
+});
 
 export function thresholdsIn(tables: ReadonlyTables): Thresholds {
   return tables.of(TRAINING_THRESHOLDS).get('thresholds') ?? DEFAULT_THRESHOLDS;

@@ -9,7 +9,7 @@
  * ```
  */
 import { z } from 'zod';
-import { refuse } from '../state-machine/outcome.ts';
+import { type RefusalReason, refuse, refuseFor } from '../state-machine/outcome.ts';
 import {
   command,
   type Decision,
@@ -25,12 +25,9 @@ import {
 import { bytesOf } from '../tables/row-bytes.ts';
 import { announce } from '../webhooks/outbox.ts';
 import { addWork } from '../work-queue/add-work.ts';
-import {
-  JSON_OBJECT,
-  NO_REQUIREMENTS,
-  WORK_ITEM,
-  type WorkItem,
-} from '../work-queue/items/work-item.ts';
+import { NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/items/work-item.ts';
+import { COUNT, IDENTIFIER } from '../state-machine/fields.ts';
+import { fact, type FactOf } from '../state-machine/facts.ts';
 import { ELO, rateModel, roundElo } from './runs.ts';
 import {
   changeTraining,
@@ -39,9 +36,9 @@ import {
   GAMES_MAX,
   runKey,
   THRESHOLDS,
-  type Thresholds,
   thresholdsIn,
   TRAINING,
+  TRAINING_SINCE,
   TRAINING_THRESHOLDS,
   type TrainingRow,
   trainingRow,
@@ -49,6 +46,8 @@ import {
 import { dueAt, newGames, priorityOf, stateOf } from './trigger.ts';
 
 const PARAMETER_BYTES_MAX = 16 * 1024;
+
+const COLUMN = TRAINING.schema.shape;
 
 const NAMED = z.strictObject({ config: CONFIG });
 type Named = z.output<typeof NAMED>;
@@ -66,64 +65,67 @@ export const REPORT = NAMED.extend({
 });
 
 export const SETUP = NAMED.extend({
-  queue: WORK_ITEM.shape.queue.describe('The queue that runs are added to.'),
+  queue: COLUMN.queue.default('default'),
   requires: WORK_ITEM.shape.requires.describe('What a worker needs to claim a run.'),
-  parameters: JSON_OBJECT.refine(
-    (value) => bytesOf(value) <= PARAMETER_BYTES_MAX,
-    'it is too large; send at most 16 KiB',
-  )
-    .default({})
-    .describe('Passed on in the `config` of each run.'),
+  parameters: COLUMN.parameters
+    .refine(
+      (value) => bytesOf(value) <= PARAMETER_BYTES_MAX,
+      'it is too large; send at most 16 KiB',
+    )
+    .default({}),
 });
 
 const TRIGGER = NAMED.extend({
-  games: z.int().min(0).describe('All games that were reported until now.'),
+  games: COLUMN.games,
   // The field must be named `items`, because the fold of `work_added` reads the item from the command.
   items: z.array(WORK_ITEM).length(1).describe('The run.'),
 });
 
-type Facts =
-  | ({ readonly type: 'training_config_added' } & Named)
-  /** The fold reads the settings from the command. */
-  | ({ readonly type: 'training_configured' } & Named)
-  | ({
-      readonly type: 'training_reported';
-      readonly games: number;
-      readonly elo: number | null;
-    } & Named)
-  | ({
-      readonly type: 'training_triggered';
-      readonly work_id: string;
-      readonly games: number;
-      readonly priority: number;
-    } & Named)
-  | ({ readonly type: 'training_resumed' } & Named)
-  | ({ readonly type: 'training_deleted' } & Named)
-  | ({ readonly type: 'training_thresholds_set' } & Thresholds);
+const FACTS = {
+  training_config_added: fact('A training configuration was added.', NAMED.shape),
+  training_configured: fact('A configuration got the settings in the command.', NAMED.shape),
+  training_reported: fact('Games or a rating were reported for a configuration.', {
+    config: CONFIG,
+    games: COUNT.describe('The games that this report adds.'),
+    elo: COLUMN.elo.describe('The reported rating, rounded; null: none.'),
+  }),
+  training_triggered: fact('A training run was triggered.', {
+    config: CONFIG,
+    work_id: IDENTIFIER.describe('The item of the run.'),
+    games: COLUMN.games,
+    priority: COUNT.describe('The priority of the run.'),
+  }),
+  training_resumed: fact('The count of stagnant runs was reset, which ends a pause.', NAMED.shape),
+  training_deleted: fact('A training configuration was deleted.', NAMED.shape),
+  training_thresholds_set: fact('New training thresholds came into force.', THRESHOLDS.shape),
+};
+type Facts = FactOf<typeof FACTS>;
 
-function emitFact(ctx: RuleContext, fact: Facts): undefined {
-  ctx.emit(fact);
+const TOO_MANY_CONFIGS = {
+  code: 'conflict',
+  detail: 'there are %s training configurations; delete one first',
+  remedy: null,
+} as const satisfies RefusalReason;
+
+function emitFact(ctx: RuleContext, change: Facts): undefined {
+  ctx.emit(change);
 }
 
 /** Emits a fact about a configuration, creating the configuration first if necessary. */
-function emitCreatingConfig(ctx: RuleContext, fact: Facts & Named): Decision {
+function emitCreatingConfig(ctx: RuleContext, change: Facts & Named): Decision {
   const table = ctx.tables.of(TRAINING);
-  const { config } = fact;
+  const { config } = change;
   if (!table.has(config)) {
     if (table.size >= CONFIGS_MAX)
-      return refuse(
-        'conflict',
-        `there are ${CONFIGS_MAX} training configurations; delete one first`,
-        { limit: CONFIGS_MAX },
-      );
+      return refuseFor(TOO_MANY_CONFIGS, { limit: CONFIGS_MAX }, CONFIGS_MAX);
     ctx.emit<Facts>({ type: 'training_config_added', config });
   }
-  return emitFact(ctx, fact);
+  return emitFact(ctx, change);
 }
 
-function emitIfConfigExists(ctx: RuleContext, fact: Facts & Named): Decision {
-  const { config } = fact;
-  if (ctx.tables.of(TRAINING).has(config)) return emitFact(ctx, fact);
+function emitIfConfigExists(ctx: RuleContext, change: Facts & Named): Decision {
+  const { config } = change;
+  if (ctx.tables.of(TRAINING).has(config)) return emitFact(ctx, change);
   return refuse('not-found', `there is no training configuration ${config}`, { config });
 }
 
@@ -170,14 +172,14 @@ function changed(tables: ReadonlyTables, { config }: Named): number {
   return tables.of(TRAINING).get(config)?.changed_index ?? 0;
 }
 
-const OPERATING = { traffic: 'control', since: 2, role: 'operator', changed } as const;
-const DUTY = { traffic: 'control', since: 2, origin: 'duty', role: 'admin' } as const;
+const OPERATING = { traffic: 'control', since: TRAINING_SINCE, role: 'operator', changed } as const;
+const DUTY = { traffic: 'control', since: TRAINING_SINCE, origin: 'duty', role: 'admin' } as const;
 
 const commands = {
   report_training: command({
     summary: 'Report finished games or a rating for a training configuration.',
     traffic: 'data',
-    since: 2,
+    since: TRAINING_SINCE,
     schema: REPORT,
     changed,
     decide: (ctx, { config, games, elo }) =>
@@ -270,6 +272,8 @@ export const training = projection<Facts>({
   summary: 'Games and ratings of training configurations, and the runs that they trigger.',
   tables: [TRAINING, TRAINING_THRESHOLDS],
   commands,
+  facts: FACTS,
   folds,
   due,
+  refusals: { TOO_MANY_CONFIGS },
 });
