@@ -114,6 +114,8 @@ test('types generated from the document compile, and so does a program that uses
       strict: true,
       noEmit: true,
       types: [],
+      lib: ['lib.es2022.d.ts'],
+      skipDefaultLibCheck: true,
       target: ts.ScriptTarget.ES2022,
       module: ts.ModuleKind.Node16,
       moduleResolution: ts.ModuleResolutionKind.Node16,

@@ -8,39 +8,18 @@ import type { Command } from '../../log/format/command.ts';
 import type { Fact } from '../../projections/state-machine/outcome.ts';
 import type { MachineRight, ReadonlyTables } from '../../projections/state-machine/projection.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
-import { MACHINE_TOKENS_SINCE } from '../../projections/work-queue/machine-tokens.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
-
-const OWN = { since: MACHINE_TOKENS_SINCE };
-const WORK_RIGHTS = new Map<string, MachineRight>([
-  ['claim_work', { ...OWN, nameField: 'node_id' }],
-  ...['start', 'report_running', 'extend', 'complete', 'fail', 'release'].map(
-    (verb) => [`${verb}_work`, OWN] as const,
-  ),
-]);
-const LISTED_FACTS = new Set([
-  'client_session_opened',
-  'node_registered',
-  'work_claimed',
-  'work_started',
-  'work_extended',
-  'work_completed',
-  'work_failed',
-  'work_released',
-  'work_cancelled',
-]);
 
 const COMMANDS = new Map(MAIN_PROJECTIONS.flatMap(({ commands }) => Object.entries(commands)));
 const FACTS = new Map(MAIN_PROJECTIONS.flatMap(({ facts }) => Object.entries({ ...facts })));
 
 /** Returns undefined if the command is closed to machines. */
 export function machineRightOf(type: string): MachineRight | undefined {
-  return COMMANDS.get(type)?.machines ?? WORK_RIGHTS.get(type);
+  return COMMANDS.get(type)?.machines;
 }
 
 export function isMachineFact(fact: object): boolean {
-  if (LISTED_FACTS.has((fact as Fact).type)) return true;
   return FACTS.get((fact as Fact).type)?.shownToMachines === true;
 }
 

@@ -9,7 +9,6 @@ import {
   type RequestContext,
 } from './endpoint.ts';
 import { isQuery } from './query.ts';
-import { OWN_CLAIM, OWN_COMMANDS, OWN_ITEM, OWN_ITEMS, OWN_NAME } from './machine-limits.ts';
 
 const NO_LIMITS: Required<MachineLimits> = {
   check: () => undefined,
@@ -17,28 +16,10 @@ const NO_LIMITS: Required<MachineLimits> = {
   reply: (reply) => reply,
 };
 
-const OPEN = new Map<string, MachineLimits>([
-  ['GET /v1/work', OWN_ITEMS],
-  ['GET /v1/work/{work_id}', OWN_ITEM],
-  ['GET /v1/work/{work_id}/dependencies', OWN_ITEM],
-  ['POST /v1/nodes/{node_id}/progress', OWN_NAME],
-  ['POST /v1/nodes/{node_id}/output/poll', OWN_NAME],
-  ['POST /v1/nodes/{node_id}/output/answer', OWN_NAME],
-  ['POST /v1/work/claim', OWN_CLAIM],
-  ['POST /v1/work/running', OWN_COMMANDS],
-  ['POST /v1/work/extend', OWN_COMMANDS],
-  ['POST /v1/work/{work_id}/start', OWN_COMMANDS],
-  ['POST /v1/work/{work_id}/extend', OWN_COMMANDS],
-  ['POST /v1/work/{work_id}/complete', OWN_COMMANDS],
-  ['POST /v1/work/{work_id}/fail', OWN_COMMANDS],
-  ['POST /v1/work/{work_id}/release', OWN_COMMANDS],
-]);
-
 /** Opens an endpoint to the tokens of machines if it declares limits for them. Other callers are not affected. */
 export function withMachineRights(endpoint: Endpoint): Endpoint {
-  const listed = endpoint.machines ?? OPEN.get(`${endpoint.method} ${endpoint.path}`);
-  if (listed === undefined) return endpoint;
-  const limits = { ...NO_LIMITS, ...listed };
+  if (endpoint.machines === undefined) return endpoint;
+  const limits = { ...NO_LIMITS, ...endpoint.machines };
   const prepare = isQuery(endpoint) ? endpoint.fresh : replyFirst(endpoint);
   const limited = async (asked: MachineRequest): Promise<() => Reply> => {
     const obstacle = limits.check(asked);

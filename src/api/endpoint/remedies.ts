@@ -52,56 +52,6 @@ const BY_CODE: Readonly<Record<RefusalCode, string>> = {
   'upgrade-required': 'finish the upgrade with `quorate upgrade finish`',
 };
 
-/** Remedies selected by a substring of the recorded text. The first match overrides the remedy for the code. */
-export const BY_CAUSE: readonly (readonly [words: string, remedy: string])[] = [
-  [' is full', 'let workers empty it, or raise its limits with PUT /v1/queues/{queue}'],
-  [' is paused', 'resume it with `quorate queues resume`'],
-  ['too many queues', 'use a queue that exists'],
-  ['too many items wait for', 'let the others depend on an item in between'],
-  ['waits for other work', 'claim it when its dependencies have completed'],
-  ['is not offered yet', 'claim it after its not_before'],
-  [' may not have ', 'claim it from a node and with a filter that the item allows'],
-  [
-    ' does not hold ',
-    'stop working on it: the token of a machine acts only on the items granted to that machine',
-  ],
-  [' cannot be claimed now', 'claim by filter, or ask with a token of the role reader why'],
-  ['is to be cancelled', 'stop working on it, and release it'],
-  ['no candidate may take', 'name other candidates, or try again when one is free'],
-  ['the job is assigned already', 'move it with reassign_job, or choose another job_id'],
-  ['too many GPU models', 'use the name of a model that is ranked already'],
-  [
-    'holds it with token',
-    'leave it to the holder; to replace a leader or manager, take over with its token as seen_token',
-  ],
-  ['has not granted this token', 'send a token that this group has granted'],
-  ['the fence token is already', 'send a larger fence_token, or leave it out'],
-  ['too many datacenters', 'split it into several jobs'],
-  ['too many workflows', 'split the job, or delete jobs that are over'],
-  ['too many gates', 'let a gate leave first, or use another group'],
-  [
-    'context of the job would be too large',
-    'keep it within 65536 characters of JSON by sending smaller context_updates',
-  ],
-  [' already reported ', 'the first result stays, so submit a new job to run it again'],
-  ['has no part of workflow', 'register the worker with register_sub_workflow first'],
-  ['there is no sealed log', '`quorate groups sealed` lists those that are kept'],
-  ['was not registered', 'stop a node that is no longer needed'],
-  ['the newest event of', 'send at most this number as through'],
-  ['too many idempotency keys', 'wait until older keys expire, or use a session'],
-  [
-    'the client session is not open',
-    'check whether the command took effect, and continue in a new session (open_client_session)',
-  ],
-  ['too many open sessions', 'close some with close_session'],
-  ['no such session', 'open a new one with open_session'],
-  [
-    'the sequence number is behind',
-    'check whether the command took effect, and continue with a higher seq',
-  ],
-  ['no longer has its outcome', 'do not repeat it; read the current state instead'],
-];
-
 /** The request header that each of these rejection codes refers to. */
 const HEADERS: Readonly<Partial<Record<RefusalCode, string>>> = {
   'precondition-failed': 'If-Match',
@@ -177,11 +127,6 @@ function isWorthQuoting(value: unknown, detail: string): boolean {
 }
 
 function remedyOf({ code, detail }: Refused): string | null {
-  if (detail.endsWith('; delete one first')) return null;
   const declared = DECLARED.find((each) => each.code === code && each.pattern.test(detail));
-  return declared === undefined ? (remedyByCause(detail) ?? BY_CODE[code]) : declared.remedy;
-}
-
-function remedyByCause(detail: string): string | undefined {
-  return BY_CAUSE.find(([words]) => detail.includes(words))?.[1];
+  return declared === undefined ? BY_CODE[code] : declared.remedy;
 }

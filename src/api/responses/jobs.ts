@@ -1,7 +1,6 @@
 /** Response schemas for jobs across datacenters. */
 import { z } from 'zod';
-import { HEALTH_STATES } from '../../projections/nodes/datacenters.ts';
-import { COUNT } from '../../projections/state-machine/fields.ts';
+import { Datacenter } from '../../projections/nodes/datacenters.ts';
 import { DcManager, Job } from '../../projections/jobs/job-queries.ts';
 import { GATES } from '../../projections/jobs/gate-table.ts';
 import { WORKFLOW_DC_RESULTS } from '../../projections/jobs/result-table.ts';
@@ -31,21 +30,7 @@ export const GatePage = pageOf(Gate).meta({ id: 'GatePage', description: 'A page
 
 export const Datacenters = z
   .object({
-    items: z
-      .array(
-        z
-          .object({
-            dc_id: z.string().describe('The name of the datacenter.'),
-            health: z
-              .enum(HEALTH_STATES)
-              .describe('The health of the datacenter. Prefer a healthy one for new jobs.'),
-            managers: COUNT.describe('Managers that are alive.'),
-            workers: COUNT.describe('Workers that are alive.'),
-            free_workers: COUNT.describe('Workers that can take more work.'),
-          })
-          .meta({ id: 'Datacenter', description: 'A datacenter, with the health of its nodes.' }),
-      )
-      .describe('The datacenters, best first.'),
+    items: z.array(Datacenter).describe('The datacenters, best first.'),
   })
   .meta({ id: 'DatacenterList', description: 'The datacenters, best first.' });
 

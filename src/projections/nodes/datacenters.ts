@@ -8,21 +8,27 @@
  *  unhealthy no manager is alive, or no worker is alive
  * ```
  */
+import { z } from 'zod';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { type NodeRow, NODES } from './node-table.ts';
+import { COUNT } from '../state-machine/fields.ts';
 
 /** Health states, best first. */
 export const HEALTH_STATES = ['healthy', 'busy', 'degraded', 'unhealthy'] as const;
 export type Health = (typeof HEALTH_STATES)[number];
 
-export interface DatacenterView {
-  readonly dc_id: string;
-  readonly health: Health;
-  readonly managers: number;
-  readonly workers: number;
-  /** Number of workers that accept more work. */
-  readonly free_workers: number;
-}
+export const Datacenter = z
+  .object({
+    dc_id: z.string().describe('The name of the datacenter.'),
+    health: z
+      .enum(HEALTH_STATES)
+      .describe('The health of the datacenter. Prefer a healthy one for new jobs.'),
+    managers: COUNT.describe('Managers that are alive.'),
+    workers: COUNT.describe('Workers that are alive.'),
+    free_workers: COUNT.describe('Workers that can take more work.'),
+  })
+  .meta({ id: 'Datacenter', description: 'A datacenter, with the health of its nodes.' });
+export type DatacenterView = Readonly<z.output<typeof Datacenter>>;
 
 /** Returns the datacenters of all registered nodes, sorted by health (best first) and then by name. */
 export function listDatacenters(tables: ReadonlyTables): readonly DatacenterView[] {

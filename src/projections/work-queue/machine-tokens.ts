@@ -22,9 +22,6 @@ import { holderAt, WORK, type WorkRow } from './items/work-table.ts';
 /** The rules version from which the rules check ownership. */
 export const MACHINE_TOKENS_SINCE = 3;
 
-/** The role under which a machine registers if it gets no gossip key. Its heartbeats decide in every mode. */
-export const NO_GOSSIP_ROLE = 'no-gossip';
-
 const NOT_HELD = {
   detail: '%s does not hold %s',
   remedy:

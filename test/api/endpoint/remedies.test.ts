@@ -1,10 +1,10 @@
 /** A refusal names the field, its value, the cause and the remedy. The log keeps the text of the rule. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { BY_CAUSE } from '../../../src/api/endpoint/remedies.ts';
+import { explainRefusal } from '../../../src/api/endpoint/remedies.ts';
 import { Asking } from '../ask.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { refuseFor } from '../../../src/projections/state-machine/outcome.ts';
+import { GROUP_PROJECTIONS, MAIN_PROJECTIONS } from '../../../src/projections/registry.ts';
 
 let node: RunningNode;
 let ask: Asking;
@@ -76,13 +76,21 @@ test.each([
   expect(body.errors).toMatchObject([{ pointer: `/${field}`, value, detail }]);
 });
 
-test('each remedy belongs to words that a refusal has', () => {
-  const sources = ['projections', 'protocols/group', 'protocols/hosting'].flatMap((room) => {
-    const folder = join(import.meta.dirname, '../../../src', room);
-    const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
-    return names
-      .filter((name) => name.endsWith('.ts'))
-      .map((name) => readFileSync(join(folder, name), 'utf8'));
-  });
-  expect(BY_CAUSE.filter(([words]) => !sources.some((text) => text.includes(words)))).toEqual([]);
+test('each declared refusal gets its own remedy, whatever its values', () => {
+  const reasons = [MAIN_PROJECTIONS, ...Object.values(GROUP_PROJECTIONS)]
+    .flat()
+    .flatMap(({ refusals = {} }) => Object.values(refusals));
+  expect(reasons.length).toBeGreaterThan(30);
+  for (const reason of reasons) {
+    const refusal = refuseFor(reason, undefined, 'a.b', 7, 'job/1');
+    const parts = [refusal.detail, reason.remedy].filter((part) => part !== null);
+    expect(explainRefusal(refusal)).toBe(parts.join('; '));
+  }
+});
+
+test('a text that includes its remedy is returned unchanged', () => {
+  const detail = 'there are 32 webhooks; delete one first';
+  expect(explainRefusal({ code: 'conflict', detail, about: { limit: 32 } }, { id: 'chat' })).toBe(
+    detail,
+  );
 });

@@ -168,7 +168,7 @@ def add_work(
 
     Args:
         work_id: The id of the item.
-        work_type: The kind of work; claims can ask for some kinds only. Default: "selfplay".
+        work_type: The kind of work, by which claims can filter. Default: "selfplay".
         queue: The queue of the item. Default: "default".
         priority: 0 to 100; higher is claimed first. Default: 50.
         config: Any JSON object, for the worker.
@@ -180,7 +180,7 @@ def add_work(
         requires: The least a node must have to claim the item.
         excluded_nodes: Nodes that may not claim the item.
         target_node: The only node that may claim the item; null: any.
-        unique_key: Refuses a second item with this key until the first is over.
+        unique_key: Refuses a second item with this key until the first has ended.
         group_key: Items with different keys take turns, so that one group cannot hold up the others.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -372,9 +372,9 @@ def claim_work(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        node_id: The id of the node.
-        work_id: The id of the item.
-        filter: The items that the worker can take; left out with `work_id`.
+        node_id: The node that claims.
+        work_id: The item to claim; null: the next ones.
+        filter: The items that the worker can take. With `work_id` and no filter, `requires` is not checked.
         lease_seconds: The length of the lease in seconds. Default: 60.
         process: The process that claims, by the number in its heartbeats: when it dies and its node lives on, the claim ends.
         keep_lease: The claim lasts as long as its lease, even if the machine is found dead.
@@ -505,7 +505,7 @@ def retry_work_batch(
     Args:
         work_ids: The items.
         statuses: An item is changed only if it still has one of these statuses.
-        excluded_nodes: Nodes that may not claim the item.
+        excluded_nodes: Nodes that may not claim the item; null: the same as before.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -572,7 +572,7 @@ def start_work(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        token: The fencing token of the grant. A later grant always has a higher one.
+        token: The fencing token of the claim. May be left out if the item was claimed only once.
         work_id: The id of the item.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -607,8 +607,8 @@ def complete_work(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        token: The fencing token of the grant. A later grant always has a higher one.
-        result: The result, as the worker gave it.
+        token: The fencing token of the claim. May be left out if the item was claimed only once.
+        result: The result: any JSON object.
         late: Also accept the result after the lease of `token` has ended, if nobody was granted the item since.
         work_id: The id of the item.
         dry_run: Decide without writing anything.
@@ -645,9 +645,9 @@ def fail_work(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        token: The fencing token of the grant. A later grant always has a higher one.
-        error: The reason of the failure, as the worker gave it. Default: \"".
-        retryable: Whether another attempt can help; false fails the item for good.
+        token: The fencing token of the claim. May be left out if the item was claimed only once.
+        error: The reason of the failure. Default: \"".
+        retryable: Whether another attempt can help.
         delay_seconds: Seconds until the next attempt; null: longer after each attempt.
         work_id: The id of the item.
         dry_run: Decide without writing anything.
@@ -747,7 +747,7 @@ def retry_work(
     Needs the role `operator` or a higher one (admin).
 
     Args:
-        excluded_nodes: Nodes that may not claim the item.
+        excluded_nodes: Nodes that may not claim the item; null: the same as before.
         work_id: The id of the item.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -782,7 +782,7 @@ def extend_work(
 
     Args:
         token: The fencing token of the grant. A later grant always has a higher one.
-        lease_seconds: The length of the lease in seconds.
+        lease_seconds: The new length of the lease in seconds; null: the same as before.
         work_id: The id of the item.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -881,7 +881,7 @@ def get_queue(
     Needs the role `reader` or a higher one (worker, operator, admin).
 
     Args:
-        queue: The queue of the item.
+        queue: The name of the queue.
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         at: Answer from the state after this entry.
@@ -916,7 +916,7 @@ def set_queue(
         soft: Waiting items at which the level becomes `throttle`. Default: 50000.
         hard: Waiting items at which the level becomes `reject`. Default: 100000.
         recovery: Waiting items at which the level is `none` again. Default: 20000.
-        queue: The queue of the item.
+        queue: The name of the queue.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -947,7 +947,7 @@ def pause_queue(
     Needs the role `operator` or a higher one (admin).
 
     Args:
-        queue: The queue of the item.
+        queue: The name of the queue.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -978,7 +978,7 @@ def resume_queue(
     Needs the role `operator` or a higher one (admin).
 
     Args:
-        queue: The queue of the item.
+        queue: The name of the queue.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -1011,7 +1011,7 @@ def purge_queue(
 
     Args:
         statuses: The statuses to delete.
-        queue: The queue of the item.
+        queue: The name of the queue.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -1051,9 +1051,9 @@ def list_assignments(
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
-        node: Only those of this node.
+        node: Only assignments of this node.
         status: Only assignments in this status.
-        job: Only the job with this id.
+        job: Only the assignment of this job.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -1090,9 +1090,9 @@ def assign_job(
         job_type: The kind of job. Default: "selfplay".
         board_type: The board of the game. Default: "square8".
         num_players: The number of players. Default: 2.
-        config: Any JSON object, for the worker.
-        node_id: The id of the node.
-        candidates: The nodes to choose from, with what they have to offer.
+        config: Any JSON object, for the node that runs the job.
+        node_id: The node that the job is assigned to.
+        candidates: The nodes to choose from.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -1247,7 +1247,7 @@ def complete_assignment(
 
     Args:
         token: The fencing token of the grant. A later grant always has a higher one.
-        result: The result, as the worker gave it.
+        result: The result of the job.
         job_id: The id of the job.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -1282,7 +1282,7 @@ def fail_assignment(
 
     Args:
         token: The fencing token of the grant. A later grant always has a higher one.
-        error: The reason of the failure, as the worker gave it. Default: \"".
+        error: The reason for the failure. Default: \"".
         job_id: The id of the job.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -1317,7 +1317,7 @@ def reassign_assignment(
 
     Args:
         token: The fencing token of the grant. A later grant always has a higher one.
-        node_id: The id of the node.
+        node_id: The node that the job is assigned to.
         job_id: The id of the job.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -1427,7 +1427,7 @@ def set_job(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        status: The status.
+        status: The status of the job. It never moves back.
         total_completed: The number of completed units of work.
         total_failed: The number of failed units of work.
         rate_milli: Completed units of work per second, in thousandths.
@@ -1514,7 +1514,7 @@ def list_dc_managers(
         group: The group that has the job, such as `job/7`; by default, `main`.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
-        job: Only the job with this id.
+        job: Only those of this job.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -1582,8 +1582,8 @@ def update_dc_manager(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        manager_id: The manager of the job in the datacenter.
-        manager_addr: The address of the manager.
+        manager_id: The manager that is to run the job in the datacenter.
+        manager_addr: The address of the holder of the claim.
         seen_token: The token of the claim to take over; null: claim only if no manager holds it.
         token: The token of the gate that leads the job. The command is refused if that gate was replaced. Needs rules version 3.
         job_id: The id of the job.
@@ -1921,11 +1921,11 @@ def set_dc_result(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        status: The status.
+        status: How the job ended in the datacenter.
         total_completed: The number of completed units of work. Default: 0.
         total_failed: The number of failed units of work. Default: 0.
         rate_milli: Completed units of work per second, in thousandths. Default: 0.
-        elapsed_ms: The time it took, in milliseconds. Default: 0.
+        elapsed_ms: How long the job ran in the datacenter, in milliseconds. Default: 0.
         errors: Error messages.
         token: The token of the manager of the datacenter, or of the gate that leads the job. The report is refused if its holder was replaced.
         job_id: The id of the job.
@@ -1968,7 +1968,7 @@ def set_workflow_dc_result(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        result: The result, as the worker gave it.
+        result: The result of the workflow in the datacenter.
         token: The token of the manager of the datacenter, or of the gate that leads the job. The report is refused if its holder was replaced. Needs rules version 3.
         job_id: The id of the job.
         dc_id: The name of the datacenter.
@@ -2009,7 +2009,7 @@ def set_fence_token(
     Needs the role `worker` or a higher one (operator, admin).
 
     Args:
-        fence_token: Claims of the job with an older token end.
+        fence_token: Claims of the job with a lower token end; null: all its claims end.
         token: The token of the gate that leads the job. The command is refused if that gate was replaced. Needs rules version 3.
         job_id: The id of the job.
         dry_run: Decide without writing anything.
@@ -2049,7 +2049,7 @@ def assume_gate_leadership(
 
     Args:
         leader_id: The gate that is to lead the job.
-        leader_addr: The address of the leader.
+        leader_addr: The address of the holder of the claim.
         job_id: The id of the job.
         dry_run: Decide without writing anything.
         group: The group that has the job, such as `job/7`; by default, `main`.
@@ -2126,7 +2126,7 @@ def takeover_gate_leadership(
 
     Args:
         leader_id: The gate that is to lead the job.
-        leader_addr: The address of the leader.
+        leader_addr: The address of the holder of the claim.
         seen_token: The token of the claim to take over. If the claim has another token now, the command is refused.
         job_id: The id of the job.
         dry_run: Decide without writing anything.
@@ -2167,7 +2167,7 @@ def process_leadership_claim(
 
     Args:
         claimer_id: The gate that claims leadership of the job.
-        claimer_addr: The address of the claimer.
+        claimer_addr: The address of the holder of the claim.
         fencing_token: The token of the claimer, if it leads the job. For a job without a leader: its `changed_index`, or the `fence_token` that ended its last leader.
         job_id: The id of the job.
         dry_run: Decide without writing anything.
@@ -2330,7 +2330,7 @@ def list_dc_jobs(
         group: The group that has the job, such as `job/7`; by default, `main`.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
-        job: Only the job with this id.
+        job: Only those of this job.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -2437,7 +2437,7 @@ def list_stats_windows(
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         group: The group that has the job, such as `job/7`; by default, `main`.
-        job: Only the job with this id.
+        job: The id of the job.
         from_: The start of the range, in milliseconds since 1970. By default, an hour before `to`.
         to: The end of the range, in milliseconds since 1970. By default, now.
         step: The length of a step, such as 5m, or in seconds.
@@ -3001,7 +3001,7 @@ def release_lock(
 
     Args:
         owner: The holder of the lock.
-        token: The fencing token of the grant. A later grant always has a higher one.
+        token: The fencing token. It is required if the owner acquired the lock more than once.
         name: The name of the lock.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
@@ -3266,7 +3266,7 @@ def read_log(
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         after: Return entries after this index.
         history: The history that `after` is of: the header `Quorate-History` of the answer before.
-        limit: The most items to return.
+        limit: The most entries to return.
         type: Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.
         subject: Only entries whose command or outcome names one of these: kind:id, such as work:w1, or up to 100 of them between commas; the kinds are work, queue, machine, lock, owner, assignment, job, datacenter, workflow, group, training, webhook, gpu.
         actor: Only entries of this caller.
@@ -3393,7 +3393,7 @@ def read_log_of_group(
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         after: Return entries after this index.
         history: The history that `after` is of: the header `Quorate-History` of the answer before.
-        limit: The most items to return.
+        limit: The most entries to return.
         type: Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.
         subject: Only entries whose command or outcome names one of these: kind:id, such as work:w1, or up to 100 of them between commas; the kinds are work, queue, machine, lock, owner, assignment, job, datacenter, workflow, group, training, webhook, gpu.
         actor: Only entries of this caller.
@@ -3962,7 +3962,7 @@ def list_nodes(
         min_index: Wait until the node has applied this entry, so that you read your own writes.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
-        state: The state in the log. `suspect`: it did not answer and may be dead.
+        state: Only nodes in this state.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -4053,7 +4053,7 @@ def unbench_node(
     Needs the role `operator` or a higher one (admin).
 
     Args:
-        node_id: The id of the node.
+        node_id: The id of the machine.
         dry_run: Decide without writing anything.
         timeout: Seconds for all attempts together.
         key: The idempotency key of a call that is to be repeated.
@@ -4087,7 +4087,7 @@ def report_node(
     Args:
         machine: The machine that reports, such as `gpu-7 at 10.0.0.7`: it tells two nodes of one name apart. Default: "a machine".
         process: The process that reports, by a number that it has drawn at its start. Default: 0.
-        load: The load in thousandths; above 800 the node gets no new job.
+        load: The use of its resources in percent, and its load average.
         leaves: The process stops on purpose: this is its last report.
         node_id: The id of the node.
         timeout: Seconds for all attempts together.
@@ -4336,7 +4336,7 @@ def report_progress(
 
     Args:
         items: The progress of each item.
-        node_id: The id of the node.
+        node_id: The machine of the worker.
         timeout: Seconds for all attempts together.
     """
     return Request(
@@ -4363,7 +4363,7 @@ def poll_output_requests(
     Args:
         process: Tells apart the workers of one machine.
         wait_seconds: The longest time to wait for a request. Default: 0.
-        node_id: The id of the node.
+        node_id: The machine of the worker.
         timeout: Seconds for all attempts together.
     """
     return Request(
@@ -4398,7 +4398,7 @@ def answer_output_request(
         size: The number of bytes of the attempt so far. Default: 0.
         is_writing: More output may follow.
         id: The id of the request for output.
-        node_id: The id of the node.
+        node_id: The machine of the worker.
         timeout: Seconds for all attempts together.
     """
     return Request(

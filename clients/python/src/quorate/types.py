@@ -9,20 +9,20 @@ WorkStatus = Literal["scheduled", "pending", "claimed", "running", "completed", 
 
 class Requirements(TypedDict):
     """The least a node must have to claim the item."""
-    #: Labels that a node has and an item can require.
+    #: The claimer must have all of these labels.
     capabilities: list[str]
     #: Accepted GPU models; empty: any.
     gpu_models: list[str]
-    #: The least power of the GPU; 1 is an H100.
-    min_gpu_power: float
     #: The least number of whole GPUs.
     min_gpus: int
-    #: The least share of one GPU, in thousandths.
+    #: The least share of one GPU, in thousandths. Ignored if `min_gpus` is above 1.
     min_gpu_milli: int
-    #: CPU in thousandths of a core.
+    #: The least free CPU, in thousandths of a core.
     cpu_milli: int
-    #: Memory in MiB.
+    #: The least free memory, in MiB.
     memory_mib: int
+    #: The least power of the GPU; 1 is an H100.
+    min_gpu_power: float
 
 
 class WorkProgress(TypedDict):
@@ -38,87 +38,84 @@ class WorkProgress(TypedDict):
 class _WorkItemRequired(TypedDict):
     #: The id of the item.
     work_id: str
-    #: The kind of work; claims can ask for some kinds only.
+    #: The kind of work, by which claims can filter.
     work_type: str
     #: The queue of the item.
     queue: str
-    #: The status.
     status: WorkStatus
     #: 0 to 100; higher is claimed first.
     priority: int
     #: Any JSON object, for the worker.
     config: dict[str, Any]
-    #: The least a node must have to claim the item.
     requires: Requirements
     #: Nodes that may not claim the item.
     excluded_nodes: list[str]
     #: The only node that may claim the item; null: any.
     target_node: Optional[str]
-    #: Refuses a second item with this key until the first is over.
+    #: Refuses a second item with this key until the first has ended.
     unique_key: Optional[str]
     #: Items with different keys take turns, so that one group cannot hold up the others.
     group_key: Optional[str]
     #: Items that must complete first.
     depends_on: list[str]
-    #: Items of `depends_on` that have not completed.
+    #: The items of `depends_on` that this item still waits for.
     waiting_on: list[str]
-    #: Items that have ever waited for this one.
+    #: The number of items that have ever waited for this one.
     dependents: int
     #: After this many attempts a failed item is `dead`.
     max_attempts: int
-    #: Attempts so far.
+    #: The number of attempts so far.
     attempts: int
-    #: The longest one attempt may take, however often its lease is extended.
+    #: The longest one attempt may take, however often its lease is extended; 0: no limit.
     timeout_seconds: int
     #: Not claimable before this time, in milliseconds since 1970; null: at once.
     not_before: Optional[float]
-    #: The entry that added it.
+    #: The entry that added the item.
     added_index: int
-    #: The time it was added, in milliseconds since 1970.
+    #: When the item was added, in milliseconds since 1970.
     added_at: float
-    #: Its place in the batch it was added with.
+    #: The position of the item in the batch that added it, from 0.
     position: int
-    #: The node that holds the item, or held it last.
+    #: The node that holds the item, or held it at its end.
     claimed_by: Optional[str]
-    #: The fencing token of the grant. A later grant always has a higher one.
+    #: The fencing token of the claim of `claimed_by`.
     token: Optional[int]
     #: How often the item was claimed.
     claim_count: int
-    #: The time of the claim, in milliseconds since 1970.
+    #: When the item was claimed, in milliseconds since 1970.
     claimed_at: Optional[float]
-    #: The time it started, in milliseconds since 1970.
+    #: When the attempt started, in milliseconds since 1970.
     started_at: Optional[float]
-    #: The end of the lease, in milliseconds since 1970.
+    #: When the lease ends, in milliseconds since 1970.
     deadline_at: Optional[float]
-    #: Seconds until the lease ends, by the clock of the node that answers.
-    expires_in: Optional[int]
     #: The length of the lease in milliseconds.
     lease_ms: Optional[int]
     #: What the holder is to do: `cancel` stops the work, `drain` takes nothing new.
     directive: Literal["none", "cancel", "drain"]
-    #: The time it was over, in milliseconds since 1970.
+    #: When the item ended, in milliseconds since 1970.
     ended_at: Optional[float]
     #: The result, as the worker gave it.
     result: Optional[dict[str, Any]]
-    #: The reason of the failure, as the worker gave it.
+    #: The reason of the last failure, expiry or cancellation.
     error: Optional[str]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
+    #: Seconds until the lease ends, by the clock of the node that answers.
+    expires_in: Optional[int]
 
 
 class WorkItem(_WorkItemRequired, total=False):
     """An item of work."""
-    #: Left out until rules version 2 is in force.
+    #: When an item in `depends_on` ends without being completed: `wait` for its retry, `run` all the same, or `fail`. Left out until rules version 2 is in force.
     on_dependency_failure: Literal["wait", "run", "fail"]
     #: The machine that keeps its freed resources for this pending item. Left out if none does.
     reserved_by: str
-    #: The progress, as the worker gave it.
     progress: WorkProgress
 
 
 class WorkPage(TypedDict):
     """A page of items."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[WorkItem]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -126,21 +123,21 @@ class WorkPage(TypedDict):
 
 class Requires(TypedDict, total=False):
     """The least a node must have to claim the item."""
-    #: Labels that a node has and an item can require.
+    #: The claimer must have all of these labels.
     capabilities: Sequence[str]
     #: Accepted GPU models; empty: any.
     gpu_models: Sequence[str]
     #: The least power of the GPU; 1 is an H100.
     min_gpu_power: float
-    #: The least power of the GPU in thousandths of an H100.
+    #: The least GPU power, in thousandths of an H100.
     min_gpu_power_milli: int
     #: The least number of whole GPUs.
     min_gpus: int
-    #: The least share of one GPU, in thousandths.
+    #: The least share of one GPU, in thousandths. Ignored if `min_gpus` is above 1.
     min_gpu_milli: int
-    #: CPU in thousandths of a core.
+    #: The least free CPU, in thousandths of a core.
     cpu_milli: int
-    #: Memory in MiB.
+    #: The least free memory, in MiB.
     memory_mib: int
 
 
@@ -150,7 +147,7 @@ Fact = dict[str, Any]
 class _WrittenRequired(TypedDict):
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: `replayed`: this session had applied the command before.
     outcome: Literal["applied", "replayed"]
@@ -172,43 +169,43 @@ class Written(_WrittenRequired, total=False):
 
 class WorkStatsByStatus(TypedDict):
     """Items in each status."""
-    #: Items that wait for a time or for other items.
+    #: Items in the status `scheduled`.
     scheduled: int
-    #: Items that can be claimed.
+    #: Items in the status `pending`.
     pending: int
-    #: Items claimed.
+    #: Items in the status `claimed`.
     claimed: int
-    #: Items or jobs in progress.
+    #: Items in the status `running`.
     running: int
-    #: Items or jobs that completed.
+    #: Items in the status `completed`.
     completed: int
-    #: Items or jobs that failed.
+    #: Items in the status `failed`.
     failed: int
-    #: Items that were cancelled.
+    #: Items in the status `cancelled`.
     cancelled: int
-    #: Items that ran out of time.
+    #: Items in the status `timeout`.
     timeout: int
-    #: Items that failed in every attempt.
+    #: Items in the status `dead`.
     dead: int
 
 
 class WorkStatsTotals(TypedDict):
-    """Events since the queue began."""
+    """Events in all queues since they began."""
     #: Items added.
     added: int
-    #: Items claimed.
+    #: Claims granted.
     claimed: int
-    #: Items or jobs that completed.
+    #: Items completed.
     completed: int
-    #: Items or jobs that failed.
+    #: Items that failed and were not retryable, or whose dependency failed.
     failed: int
-    #: Items that failed in every attempt.
+    #: Items whose last attempt failed.
     dead: int
-    #: Items that ran out of time.
+    #: Items whose last attempt expired.
     timeout: int
-    #: Items that were cancelled.
+    #: Items cancelled.
     cancelled: int
-    #: Claims whose lease ended.
+    #: Claims that expired, or whose holder was gone.
     expired: int
 
 
@@ -223,7 +220,7 @@ class WorkStatsBackpressureItemLimits(TypedDict):
 
 
 class WorkStatsBackpressureItem(TypedDict):
-    #: The queue of the item.
+    #: The name of the queue.
     queue: str
     #: `throttle`: add less. `reject`: new items are refused.
     level: Literal["none", "throttle", "reject"]
@@ -235,13 +232,13 @@ class WorkStatsBackpressureItem(TypedDict):
 
 class WorkStats(TypedDict):
     """The amount of work in all queues."""
-    #: All items, including those that are over and still kept.
+    #: All items, including those that have ended and are still kept.
     total: int
     #: Items in each status.
     by_status: WorkStatsByStatus
     #: Items of each work type.
     by_type: dict[str, int]
-    #: Events since the queue began.
+    #: Events in all queues since they began.
     totals: WorkStatsTotals
     #: Queues whose level is not `none`.
     backpressure: list[WorkStatsBackpressureItem]
@@ -297,13 +294,13 @@ class WorkDependency(TypedDict):
     status: Optional[Literal["scheduled", "pending", "claimed", "running", "completed", "failed", "cancelled", "timeout", "dead"]]
     #: The result; null if the item is not completed, or if its result is not kept.
     result: Optional[dict[str, Any]]
-    #: The reason of the failure, as the worker gave it.
+    #: The reason of the last failure, expiry or cancellation.
     error: Optional[str]
 
 
 class WorkDependencyPage(TypedDict):
     """A page of dependencies, in the order of `depends_on`."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[WorkDependency]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -315,7 +312,7 @@ class _NamedWorkRequired(TypedDict):
 
 
 class NamedWork(_NamedWorkRequired, total=False):
-    #: The kind of work; claims can ask for some kinds only.
+    #: The kind of work, by which claims can filter.
     work_type: str
     #: The queue of the item.
     queue: str
@@ -339,7 +336,7 @@ class NamedWork(_NamedWorkRequired, total=False):
     excluded_nodes: Sequence[str]
     #: The only node that may claim the item; null: any.
     target_node: Optional[str]
-    #: Refuses a second item with this key until the first is over.
+    #: Refuses a second item with this key until the first has ended.
     unique_key: Optional[str]
     #: Items with different keys take turns, so that one group cannot hold up the others.
     group_key: Optional[str]
@@ -372,7 +369,7 @@ class ItemRefusal(_ItemRefusalRequired, total=False):
 class _WorkAddedRequired(TypedDict):
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: `replayed`: this session had applied the command before.
     outcome: Literal["applied", "replayed"]
@@ -398,7 +395,7 @@ class _GpuRequired(TypedDict):
 
 
 class Gpu(_GpuRequired, total=False):
-    #: The number of GPUs.
+    #: The number of GPUs that are free, if `milli` is 1000.
     count: int
     #: The free share of the best GPU, in thousandths.
     milli: int
@@ -416,7 +413,7 @@ class ClaimFilter(TypedDict, total=False):
     queues: Sequence[str]
     #: The kinds of work to claim; null: any.
     work_types: Optional[Sequence[str]]
-    #: Labels that a node has and an item can require.
+    #: Labels that the worker has and an item can require.
     capabilities: Sequence[str]
     #: The GPUs of the worker; null: none.
     gpu: Optional[Gpu]
@@ -444,90 +441,87 @@ class Claim(TypedDict):
     token: int
     #: The number of this attempt, from 1.
     attempt: int
-    #: The end of the lease, in milliseconds since 1970.
+    #: When the lease ends, in milliseconds since 1970.
     deadline_at: float
 
 
 class _ClaimedWorkRequired(TypedDict):
     #: The id of the item.
     work_id: str
-    #: The kind of work; claims can ask for some kinds only.
+    #: The kind of work, by which claims can filter.
     work_type: str
     #: The queue of the item.
     queue: str
-    #: The status.
     status: WorkStatus
     #: 0 to 100; higher is claimed first.
     priority: int
     #: Any JSON object, for the worker.
     config: dict[str, Any]
-    #: The least a node must have to claim the item.
     requires: Requirements
     #: Nodes that may not claim the item.
     excluded_nodes: list[str]
     #: The only node that may claim the item; null: any.
     target_node: Optional[str]
-    #: Refuses a second item with this key until the first is over.
+    #: Refuses a second item with this key until the first has ended.
     unique_key: Optional[str]
     #: Items with different keys take turns, so that one group cannot hold up the others.
     group_key: Optional[str]
     #: Items that must complete first.
     depends_on: list[str]
-    #: Items of `depends_on` that have not completed.
+    #: The items of `depends_on` that this item still waits for.
     waiting_on: list[str]
-    #: Items that have ever waited for this one.
+    #: The number of items that have ever waited for this one.
     dependents: int
     #: After this many attempts a failed item is `dead`.
     max_attempts: int
-    #: Attempts so far.
+    #: The number of attempts so far.
     attempts: int
-    #: The longest one attempt may take, however often its lease is extended.
+    #: The longest one attempt may take, however often its lease is extended; 0: no limit.
     timeout_seconds: int
     #: Not claimable before this time, in milliseconds since 1970; null: at once.
     not_before: Optional[float]
-    #: The entry that added it.
+    #: The entry that added the item.
     added_index: int
-    #: The time it was added, in milliseconds since 1970.
+    #: When the item was added, in milliseconds since 1970.
     added_at: float
-    #: Its place in the batch it was added with.
+    #: The position of the item in the batch that added it, from 0.
     position: int
-    #: The node that holds the item, or held it last.
+    #: The node that holds the item, or held it at its end.
     claimed_by: Optional[str]
     #: The fencing token of the grant. A later grant always has a higher one.
     token: int
     #: How often the item was claimed.
     claim_count: int
-    #: The time of the claim, in milliseconds since 1970.
+    #: When the item was claimed, in milliseconds since 1970.
     claimed_at: Optional[float]
-    #: The time it started, in milliseconds since 1970.
+    #: When the attempt started, in milliseconds since 1970.
     started_at: Optional[float]
-    #: The end of the lease, in milliseconds since 1970.
+    #: When the lease ends, in milliseconds since 1970.
     deadline_at: Optional[float]
-    #: Seconds until the lease ends, by the clock of the node that answers.
-    expires_in: Optional[int]
     #: The length of the lease in milliseconds.
     lease_ms: Optional[int]
     #: What the holder is to do: `cancel` stops the work, `drain` takes nothing new.
     directive: Literal["none", "cancel", "drain"]
-    #: The time it was over, in milliseconds since 1970.
+    #: When the item ended, in milliseconds since 1970.
     ended_at: Optional[float]
     #: The result, as the worker gave it.
     result: Optional[dict[str, Any]]
-    #: The reason of the failure, as the worker gave it.
+    #: The reason of the last failure, expiry or cancellation.
     error: Optional[str]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
+    #: Seconds until the lease ends, by the clock of the node that answers.
+    expires_in: Optional[int]
     #: The number of this attempt, from 1.
     attempt: int
 
 
 class ClaimedWork(_ClaimedWorkRequired, total=False):
     """An item of work that its claimer now holds."""
-    #: Left out until rules version 2 is in force.
+    #: When an item in `depends_on` ends without being completed: `wait` for its retry, `run` all the same, or `fail`. Left out until rules version 2 is in force.
     on_dependency_failure: Literal["wait", "run", "fail"]
     #: The machine that keeps its freed resources for this pending item. Left out if none does.
     reserved_by: str
-    #: The progress, as the worker gave it.
     progress: WorkProgress
 
 
@@ -542,7 +536,7 @@ class Claimed(_ClaimedRequired, total=False):
     """The answer to a claim. Without work nothing is written, and there is no `index`."""
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: `replayed`: this session had applied the command before.
     outcome: Literal["applied", "replayed"]
@@ -566,9 +560,9 @@ class WorkVerdict(TypedDict):
     verdict: Optional[Literal["completed", "failed", "cancelled", "timeout", "dead", "blocked", "unknown"]]
     #: The status; null if the item is not kept.
     status: Optional[Literal["scheduled", "pending", "claimed", "running", "completed", "failed", "cancelled", "timeout", "dead"]]
-    #: Attempts so far.
+    #: The number of attempts so far.
     attempts: int
-    #: The node that holds the item, or held it last.
+    #: The node that holds the item, or held it at its end.
     claimed_by: Optional[str]
     #: The direct or indirect dependency that ended or vanished without completing.
     blocked_by: Optional[str]
@@ -594,7 +588,7 @@ class _ExtendWorkBatchItemsItemRequired(TypedDict):
 
 
 class ExtendWorkBatchItemsItem(_ExtendWorkBatchItemsItemRequired, total=False):
-    #: The length of the lease in seconds.
+    #: The new length of the lease in seconds; null: the same as before.
     lease_seconds: Optional[int]
 
 
@@ -603,7 +597,7 @@ class _WorkExtendedResultsItemRequired(TypedDict):
     work_id: str
     #: It was done.
     ok: Literal[True]
-    #: The end of the lease, in milliseconds since 1970.
+    #: When the lease ends, in milliseconds since 1970.
     deadline_at: float
     #: What the holder is to do: `cancel` stops the work, `drain` takes nothing new.
     directive: Literal["none", "cancel", "drain"]
@@ -617,7 +611,7 @@ class WorkExtendedResultsItem(_WorkExtendedResultsItemRequired, total=False):
 class _WorkExtendedRequired(TypedDict):
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: `replayed`: this session had applied the command before.
     outcome: Literal["applied", "replayed"]
@@ -654,7 +648,7 @@ class WorkChangedResultsItem(TypedDict):
 class _WorkChangedRequired(TypedDict):
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: `replayed`: this session had applied the command before.
     outcome: Literal["applied", "replayed"]
@@ -715,23 +709,23 @@ class QueueLimits(TypedDict):
 
 class QueueByStatus(TypedDict):
     """Items in each status."""
-    #: Items that wait for a time or for other items.
+    #: Items in the status `scheduled`.
     scheduled: int
-    #: Items that can be claimed.
+    #: Items in the status `pending`.
     pending: int
-    #: Items claimed.
+    #: Items in the status `claimed`.
     claimed: int
-    #: Items or jobs in progress.
+    #: Items in the status `running`.
     running: int
-    #: Items or jobs that completed.
+    #: Items in the status `completed`.
     completed: int
-    #: Items or jobs that failed.
+    #: Items in the status `failed`.
     failed: int
-    #: Items that were cancelled.
+    #: Items in the status `cancelled`.
     cancelled: int
-    #: Items that ran out of time.
+    #: Items in the status `timeout`.
     timeout: int
-    #: Items that failed in every attempt.
+    #: Items in the status `dead`.
     dead: int
 
 
@@ -739,27 +733,27 @@ class QueueTotals(TypedDict):
     """Events since the queue began."""
     #: Items added.
     added: int
-    #: Items claimed.
+    #: Claims granted.
     claimed: int
-    #: Items or jobs that completed.
+    #: Items completed.
     completed: int
-    #: Items or jobs that failed.
+    #: Items that failed and were not retryable, or whose dependency failed.
     failed: int
-    #: Items that failed in every attempt.
+    #: Items whose last attempt failed.
     dead: int
-    #: Items that ran out of time.
+    #: Items whose last attempt expired.
     timeout: int
-    #: Items that were cancelled.
+    #: Items cancelled.
     cancelled: int
-    #: Claims whose lease ended.
+    #: Claims that expired, or whose holder was gone.
     expired: int
 
 
 class Queue(TypedDict):
     """A queue: its limits, its level and its contents."""
-    #: The queue of the item.
+    #: The name of the queue.
     queue: str
-    #: Nothing of a paused queue can be claimed.
+    #: No item of a paused queue can be claimed. Held items continue.
     paused: bool
     #: The numbers of waiting items at which the level changes.
     limits: QueueLimits
@@ -767,19 +761,19 @@ class Queue(TypedDict):
     level: Literal["none", "throttle", "reject"]
     #: Items that are scheduled or pending.
     waiting: int
-    #: Seconds to wait before the next attempt.
+    #: Seconds to wait before adding again; null unless the level is `reject`.
     retry_after_seconds: Optional[float]
     #: Items in each status.
     by_status: QueueByStatus
     #: Events since the queue began.
     totals: QueueTotals
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The token of the last change by an operator, or 0; also the ETag.
     changed_index: int
 
 
 class QueuePage(TypedDict):
     """A page of queues."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Queue]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -795,7 +789,7 @@ class WorkPurgedResultsItem(TypedDict):
 class _WorkPurgedRequired(TypedDict):
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: `replayed`: this session had applied the command before.
     outcome: Literal["applied", "replayed"]
@@ -825,27 +819,27 @@ class Assignment(TypedDict):
     board_type: str
     #: The number of players.
     num_players: int
-    #: Any JSON object, for the worker.
+    #: Any JSON object, for the node that runs the job.
     config: dict[str, Any]
-    #: The id of the node.
+    #: The node that the job is assigned to.
     node_id: str
-    #: The status.
+    #: The status of the job.
     status: Literal["assigned", "running", "completed", "failed"]
     #: The fencing token of the grant. A later grant always has a higher one.
     token: int
-    #: The entry that assigned it.
+    #: The entry that assigned the job to this node.
     assigned_index: int
-    #: The time of the assignment, in milliseconds since 1970.
+    #: When the job was assigned to this node, in milliseconds since 1970.
     assigned_at: float
-    #: The time it started, in milliseconds since 1970.
+    #: When this node started it, in milliseconds since 1970.
     started_at: Optional[float]
-    #: The time it completed or failed.
+    #: When the job ended, in milliseconds since 1970.
     completed_at: Optional[float]
-    #: How often the job was assigned again.
+    #: The number of reassignments, also to the same node.
     reassigned_count: int
-    #: The result, as the worker gave it.
+    #: The result; null unless the job completed.
     result: Optional[dict[str, Any]]
-    #: The reason of the failure, as the worker gave it.
+    #: The reason; null unless the job failed.
     error: Optional[str]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -853,7 +847,7 @@ class Assignment(TypedDict):
 
 class AssignmentPage(TypedDict):
     """A page of assignments."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Assignment]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -866,7 +860,7 @@ class _AssignJobCandidatesItemRequired(TypedDict):
     gpu_power: int
     #: Free job slots, in thousandths.
     capacity_free: int
-    #: The load in thousandths; above 800 the node gets no new job.
+    #: In thousandths of full load. Above 800, it gets no new job.
     load: int
 
 
@@ -879,13 +873,13 @@ class AssignJobCandidatesItem(_AssignJobCandidatesItemRequired, total=False):
 
 class AssignmentStatsByStatus(TypedDict):
     """Assignments in each status."""
-    #: Jobs that have not started.
+    #: Assignments in the status `assigned`.
     assigned: int
-    #: Items or jobs in progress.
+    #: Assignments in the status `running`.
     running: int
-    #: Items or jobs that completed.
+    #: Assignments in the status `completed`.
     completed: int
-    #: Items or jobs that failed.
+    #: Assignments in the status `failed`.
     failed: int
 
 
@@ -915,13 +909,13 @@ class PlacementCandidatesItem(TypedDict):
     gpu_power: int
     #: Free job slots, in thousandths.
     capacity_free: int
-    #: The load in thousandths; above 800 the node gets no new job.
+    #: In thousandths of full load. Above 800, it gets no new job.
     load: int
     #: The node is to get no new job.
     draining: bool
     #: GPU power times free capacity.
     score: float
-    #: Why it got the job or not.
+    #: Why the node got the job or not.
     verdict: Literal["chosen", "ranked lower", "draining", "overloaded", "benched", "suspect", "dead", "left", "drained", "degraded"]
 
 
@@ -933,7 +927,7 @@ class Placement(TypedDict):
     chosen: str
     #: The entry that placed the job.
     placed_index: int
-    #: The nodes that were considered, best first.
+    #: The candidates, best first.
     candidates: list[PlacementCandidatesItem]
 
 
@@ -941,11 +935,11 @@ class JobLeader(TypedDict):
     """The leader of a job."""
     #: The gate or manager that leads the job.
     leader_id: str
-    #: The address of the leader.
+    #: The address of the holder of the claim.
     leader_addr: Optional[str]
     #: The fencing token of the grant. A later grant always has a higher one.
     token: int
-    #: The time of the claim, in milliseconds since 1970.
+    #: When the claim was granted, in milliseconds since 1970.
     claimed_at: float
 
 
@@ -957,11 +951,11 @@ class DcManager(TypedDict):
     dc_id: str
     #: The manager of the job in the datacenter.
     manager_id: str
-    #: The address of the manager.
+    #: The address of the holder of the claim.
     manager_addr: Optional[str]
     #: The fencing token of the grant. A later grant always has a higher one.
     token: int
-    #: The time of the claim, in milliseconds since 1970.
+    #: When the claim was granted, in milliseconds since 1970.
     claimed_at: float
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -971,11 +965,11 @@ class DcLease(TypedDict):
     """The lease of a gate for one datacenter of a job."""
     #: The name of the datacenter.
     dc_id: str
-    #: The gate that gets the lease.
+    #: The gate that holds the lease.
     lease_holder: str
     #: The fencing token of the grant. A later grant always has a higher one.
     token: int
-    #: The lease holds at least until then.
+    #: When the lease ends at the earliest, in milliseconds since 1970.
     deadline_at: float
 
 
@@ -985,7 +979,7 @@ class DcResult(TypedDict):
     job_id: str
     #: The name of the datacenter.
     dc_id: str
-    #: The status.
+    #: How the job ended in the datacenter.
     status: Literal["failed", "cancelled", "timeout", "completed"]
     #: The number of completed units of work.
     total_completed: int
@@ -993,13 +987,13 @@ class DcResult(TypedDict):
     total_failed: int
     #: Completed units of work per second, in thousandths.
     rate_milli: int
-    #: The time it took, in milliseconds.
+    #: How long the job ran in the datacenter, in milliseconds.
     elapsed_ms: int
     #: Error messages.
     errors: list[str]
-    #: The time of the report, in milliseconds since 1970.
+    #: When the result was reported, in milliseconds since 1970.
     reported_at: float
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the report; since rules version 3, its token.
     changed_index: int
 
 
@@ -1023,7 +1017,7 @@ class Job(TypedDict):
     """A job across datacenters."""
     #: The id of the job.
     job_id: str
-    #: The status.
+    #: The status of the job. It never moves back.
     status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
     #: The datacenters in which the job is to run.
     target_dcs: list[str]
@@ -1039,15 +1033,15 @@ class Job(TypedDict):
     submission: Optional[dict[str, Any]]
     #: The address to notify when the job ends. Quorate stores it, and sends nothing.
     callback_addr: Optional[str]
-    #: Claims of the job with an older token end.
+    #: Claims of the job with a lower token have ended.
     fence_token: int
-    #: The time it was created, in milliseconds since 1970.
+    #: When the job was added, in milliseconds since 1970.
     created_at: float
-    #: The time it was over, in milliseconds since 1970.
+    #: When the job ended, in milliseconds since 1970.
     ended_at: Optional[float]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
-    #: Null: no gate leads it.
+    #: The gate that leads the job; null: none.
     leader: Optional[JobLeader]
     #: The managers of the job, by datacenter.
     dc_managers: list[DcManager]
@@ -1060,7 +1054,7 @@ class Job(TypedDict):
 
 class JobPage(TypedDict):
     """A page of jobs."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Job]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1068,7 +1062,7 @@ class JobPage(TypedDict):
 
 class DcManagerPage(TypedDict):
     """A page of the DC-manager map."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[DcManager]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1082,7 +1076,7 @@ class WorkflowDcResult(TypedDict):
     dc_id: str
     #: The id of the workflow.
     workflow_id: str
-    #: The result, as the worker gave it.
+    #: The result that the datacenter reported.
     result: dict[str, Any]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -1090,7 +1084,7 @@ class WorkflowDcResult(TypedDict):
 
 class WorkflowDcResultPage(TypedDict):
     """A page of results of workflows."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[WorkflowDcResult]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1102,13 +1096,13 @@ class Gate(TypedDict):
     gate_id: str
     #: The address of the gate.
     address: Optional[str]
-    #: The last reported state.
+    #: The last recorded state of the gate.
     state: Literal["alive", "suspect", "gone"]
-    #: The entry that began its lease. Since then the gate has renewed it in time.
+    #: The entry that began the session, which lasts while the gate renews its lease in time.
     session: int
     #: The length of the lease in milliseconds.
     lease_ms: int
-    #: The end of the lease, in milliseconds since 1970.
+    #: When the lease ends, in milliseconds since 1970.
     deadline_at: float
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -1116,7 +1110,7 @@ class Gate(TypedDict):
 
 class GatePage(TypedDict):
     """A page of gates."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Gate]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1138,7 +1132,7 @@ class Datacenter(TypedDict):
 
 class DatacenterList(TypedDict):
     """The datacenters, best first."""
-    #: The items, in order.
+    #: The datacenters, best first.
     items: list[Datacenter]
 
 
@@ -1148,17 +1142,17 @@ class DcJob(TypedDict):
     job_id: str
     #: The name of the datacenter.
     dc_id: str
-    #: The status.
+    #: The status of the job. It never moves back.
     status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
     #: The submitted parameters; null: another manager has them.
     submission: Optional[dict[str, Any]]
     #: The address to notify when the job ends. Quorate stores it, and sends nothing.
     callback_addr: Optional[str]
-    #: The number of nodes that must confirm free capacity.
+    #: The number of nodes that must confirm free capacity before the job is dispatched.
     confirmations: int
-    #: The nodes that confirmed free capacity.
+    #: The nodes that have confirmed.
     confirmed_by: list[str]
-    #: Its workflows.
+    #: The number of workflows of the job.
     workflows_total: int
     #: Workflows whose first end was `completed`.
     workflows_completed: int
@@ -1168,21 +1162,21 @@ class DcJob(TypedDict):
     workflows_cancelled: int
     #: The data that the workflows of the job share.
     context: dict[str, Any]
-    #: Rises with each change of the context.
+    #: The number of updates of the context.
     layer_version: int
-    #: The time it was created, in milliseconds since 1970.
+    #: When the job was added, in milliseconds since 1970.
     created_at: float
-    #: The time it was over, in milliseconds since 1970.
+    #: When the job ended, in milliseconds since 1970.
     ended_at: Optional[float]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
-    #: Null: no manager leads it.
+    #: The manager that leads the job; null: none.
     leader: Optional[JobLeader]
 
 
 class DcJobPage(TypedDict):
     """A page of jobs inside datacenters."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[DcJob]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1190,15 +1184,15 @@ class DcJobPage(TypedDict):
 
 class SubWorkflow(TypedDict):
     """The part of a workflow that one worker runs."""
-    #: The id of the worker.
+    #: The worker that runs this part of the workflow.
     worker_id: str
-    #: The cores that the worker reserves for its part.
+    #: The cores that the worker reserves.
     cores_allocated: int
     #: The newest progress that the worker reported.
     progress: Optional[dict[str, Any]]
-    #: The number of that report. Older reports are ignored.
+    #: The number of the newest progress report; 0: none.
     progress_sequence: int
-    #: The result, as the worker gave it.
+    #: The first result that the worker reported.
     result: Optional[dict[str, Any]]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -1212,25 +1206,25 @@ class Workflow(TypedDict):
     dc_id: str
     #: The id of the workflow.
     workflow_id: str
-    #: A readable name.
+    #: A readable name of the workflow.
     name: str
     #: The work to do: any JSON object.
     workflow: dict[str, Any]
-    #: The status.
+    #: The status of the workflow.
     status: Literal["pending", "assigned", "running", "completed", "failed", "cancelled", "aggregated", "aggregation_failed"]
-    #: The counters of the job include this workflow.
+    #: The counters of the job include its first end.
     is_counted: bool
-    #: The reason of the failure, as the worker gave it.
+    #: The error that came with this status, if any.
     error: Optional[str]
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
-    #: The parts of the workflow, one for each worker.
+    #: Its parts, one for each worker.
     sub_workflows: list[SubWorkflow]
 
 
 class WorkflowPage(TypedDict):
     """A page of workflows."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Workflow]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1238,15 +1232,15 @@ class WorkflowPage(TypedDict):
 
 class StatsStep(TypedDict):
     """The measurements of all nodes in one step."""
-    #: The start of the step, in milliseconds since 1970.
+    #: When the step starts, in milliseconds since 1970.
     at: float
     #: The number of measurements.
     count: int
     #: Measurements per second.
     rate: float
-    #: The smallest.
+    #: The smallest measured value.
     min: float
-    #: The largest.
+    #: The largest measured value.
     max: float
     #: The mean.
     mean: float
@@ -1260,7 +1254,7 @@ class StatsStep(TypedDict):
 
 class StatsWindows(TypedDict):
     """Steps with measurements, oldest first."""
-    #: The items, in order.
+    #: The steps, oldest first.
     items: list[StatsStep]
 
 
@@ -1287,23 +1281,14 @@ class Training(TypedDict):
     """A configuration that models are trained for."""
     #: The name of a training configuration, such as `hex8_2p`.
     config: str
-    #: Why no run is triggered; `ready`: one is about to be.
-    state: Literal["running", "paused", "rate_limited", "collecting", "queue_full", "ready"]
     #: The queue that runs are added to.
     queue: str
-    #: The least a node must have to claim the item.
     requires: Requirements
     #: Passed on in the `config` of each run.
     parameters: dict[str, Any]
     #: All games that were reported.
     games: int
-    #: Games that no completed run has used.
-    new_games: int
-    #: The priority that a run would get now.
-    priority: int
-    #: When the next run comes without further reports; null: time alone brings none.
-    due_at: Optional[float]
-    #: When the last run was completed, or the configuration was added.
+    #: When the last run was completed, or else the configuration was added, in milliseconds since 1970.
     fresh_at: float
     #: The newest run.
     work_id: Optional[str]
@@ -1319,15 +1304,23 @@ class Training(TypedDict):
     model: Optional[str]
     #: The rating of the promoted model.
     elo: Optional[int]
+    #: The ETag. Reports and runs do not change it.
+    changed_index: int
+    #: Why no run is triggered; `ready`: one is about to be.
+    state: Literal["running", "paused", "rate_limited", "collecting", "queue_full", "ready"]
+    #: Games that no completed run has used.
+    new_games: int
+    #: The priority that a run would get now.
+    priority: int
+    #: When the next run comes without further reports; null: time alone brings none.
+    due_at: Optional[float]
     #: The settings in force.
     thresholds: TrainingThresholds
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
-    changed_index: int
 
 
 class TrainingPage(TypedDict):
     """A page of training configurations."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Training]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1341,12 +1334,10 @@ class Webhook(TypedDict):
     origin: str
     #: The types of events that it gets.
     events: list[Literal["training_triggered", "training_started", "training_complete", "training_paused", "model_promoted", "node_offline", "work_dead", "leader_changed", "divergence", "node_benched", "node_unbenched"]]
-    #: The form of the body.
+    #: `generic`: the event as JSON. `slack`: a message for an incoming webhook.
     format: Literal["generic", "slack"]
     #: Events up to this sequence number were delivered, skipped or dropped.
     cursor: int
-    #: Events that wait.
-    backlog: int
     #: Events that the receiver took.
     delivered: int
     #: Events that an operator gave up.
@@ -1359,13 +1350,15 @@ class Webhook(TypedDict):
     error: Optional[str]
     #: The time of the first failure since the last delivery.
     failing_since: Optional[float]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The ETag. Commands of operators change it; deliveries do not.
     changed_index: int
+    #: Events that wait.
+    backlog: int
 
 
 class WebhookPage(TypedDict):
     """A page of webhooks."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Webhook]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1381,13 +1374,13 @@ class WaitingEvent(TypedDict):
     data: dict[str, Any]
     #: The entry that caused it.
     index: int
-    #: The time of that entry.
+    #: The wall-clock time of that entry.
     at: float
 
 
 class WaitingEventPage(TypedDict):
     """A page of events."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[WaitingEvent]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1396,7 +1389,7 @@ class WaitingEventPage(TypedDict):
 class LockHeldWaitersItem(TypedDict):
     #: The owner that waits for the lock.
     owner: str
-    #: The time it began to wait, in milliseconds since 1970.
+    #: When the owner began to wait, in milliseconds since 1970.
     joined_at: float
 
 
@@ -1409,11 +1402,11 @@ class _LockHeldRequired(TypedDict):
     owner: str
     #: The fencing token of the grant. A later grant always has a higher one.
     token: int
-    #: The time it was acquired, in milliseconds since 1970.
+    #: When the lock was acquired, in milliseconds since 1970.
     acquired_at: float
-    #: The end of the lease, in milliseconds since 1970.
+    #: When the lease ends, in milliseconds since 1970.
     deadline_at: float
-    #: Seconds until the lease ends, by the clock of the node that answers.
+    #: Seconds until the lease ends, by the clock of this node.
     expires_in: int
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -1429,7 +1422,7 @@ class LockHeld(_LockHeldRequired, total=False):
 class LockDelayedWaitersItem(TypedDict):
     #: The owner that waits for the lock.
     owner: str
-    #: The time it began to wait, in milliseconds since 1970.
+    #: When the owner began to wait, in milliseconds since 1970.
     joined_at: float
 
 
@@ -1442,7 +1435,7 @@ class _LockDelayedRequired(TypedDict):
     last_owner: str
     #: From then on the lock can be acquired.
     blocked_until: float
-    #: Seconds to wait before the next attempt.
+    #: Seconds until the lock delay ends.
     retry_after_seconds: int
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
@@ -1460,7 +1453,7 @@ Lock = Union[LockHeld, LockDelayed]
 
 class LockPage(TypedDict):
     """A page of locks."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[Lock]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1485,7 +1478,7 @@ class CommandsItemsItem(TypedDict):
 
 class Commands(TypedDict):
     """Every command."""
-    #: The items, in order.
+    #: The commands of all projections.
     items: list[CommandsItemsItem]
 
 
@@ -1519,17 +1512,16 @@ Role = Literal["leader", "follower", "candidate", "learner", "stopped", "removed
 class _GroupsItemsItemAwakeRequired(TypedDict):
     #: The name of the group, such as `main` or `job/42`.
     group: str
-    #: The entry of `main` that created the group. It is unique, even if a later group has the same name.
+    #: The entry of `main` that created the group. A later group of the same name has another.
     incarnation: int
     #: In memory.
     state: Literal["awake"]
-    #: The index of the entry.
+    #: The newest entry whose outcome is visible here.
     index: int
-    #: The term of the leader.
+    #: The term of the newest applied entry.
     term: int
-    #: How the group agrees: `solo` for one node, `raft` for several.
+    #: How the group agrees: `solo`, `raft` or `etcd`.
     engine: str
-    #: The role of the node.
     role: Role
     #: The members that vote.
     voters: list[str]
@@ -1545,7 +1537,7 @@ class GroupsItemsItemAwake(_GroupsItemsItemAwakeRequired, total=False):
 class GroupsItemsItemResting(TypedDict):
     #: The name of the group, such as `main` or `job/42`.
     group: str
-    #: The entry of `main` that created the group. It is unique, even if a later group has the same name.
+    #: The entry of `main` that created the group. A later group of the same name has another.
     incarnation: int
     #: On disk only; a request brings it into memory.
     state: Literal["resting"]
@@ -1555,19 +1547,19 @@ class GroupsItemsItemResting(TypedDict):
 
 class Groups(TypedDict):
     """The groups of a node."""
-    #: The items, in order.
+    #: The groups.
     items: list[Union[GroupsItemsItemAwake, GroupsItemsItemResting]]
 
 
 class GroupSummaryJobsItem(TypedDict):
-    #: The status.
+    #: A status that at least one job has.
     status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
     #: The number of jobs in this status.
     count: int
 
 
 class GroupSummaryDcJobsItem(TypedDict):
-    #: The status.
+    #: A status that at least one job has.
     status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
     #: The number of jobs in this status.
     count: int
@@ -1575,9 +1567,9 @@ class GroupSummaryDcJobsItem(TypedDict):
 
 class GroupSummary(TypedDict):
     """The jobs of a group besides `main`, as its leader last reported them."""
-    #: The name of the group, such as `main` or `job/42`.
+    #: The name of the group, such as `job/42`.
     group: str
-    #: The entry of `main` that created the group. It is unique, even if a later group has the same name.
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
     incarnation: int
     #: The entry of the group after which its jobs were counted.
     index: int
@@ -1589,7 +1581,7 @@ class GroupSummary(TypedDict):
 
 class GroupSummaryPage(TypedDict):
     """A page of summaries of groups."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[GroupSummary]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1597,15 +1589,15 @@ class GroupSummaryPage(TypedDict):
 
 class SealedGroup(TypedDict):
     """A sealed group whose log is kept."""
-    #: The name of the group.
+    #: The name of the group, such as `job/42`.
     id: str
-    #: Tells groups of one name apart: read this one as `<id>@<incarnation>`.
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
     incarnation: int
-    #: The entry that sealed its log.
+    #: The entry that sealed the log.
     sealed_index: int
-    #: The term of that entry.
+    #: The term of the entry that sealed the log.
     sealed_term: int
-    #: The digest of all outcomes up to that entry.
+    #: The digest of all outcomes up to the seal.
     sealed_root: str
     #: When `main` recorded the seal, in milliseconds since 1970.
     sealed_at: float
@@ -1615,7 +1607,7 @@ class SealedGroup(TypedDict):
 
 class SealedGroupPage(TypedDict):
     """A page of sealed groups."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[SealedGroup]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1645,7 +1637,7 @@ class LogEntryLeftOut(TypedDict):
 class _LogEntryRequired(TypedDict):
     #: The index of the entry.
     index: int
-    #: The term of the leader.
+    #: The term of the entry.
     term: int
     #: The time of the entry, in milliseconds since 1970.
     at: float
@@ -1663,7 +1655,7 @@ class LogEntry(_LogEntryRequired, total=False):
     """A committed entry and its outcome."""
     #: The id of the one thing that the command names.
     subject: str
-    #: One result for each item.
+    #: One result for each item of a batch.
     results: list[Any]
     #: The entry that applied the command first.
     of: int
@@ -1680,7 +1672,7 @@ class LogEntry(_LogEntryRequired, total=False):
 
 
 class _LogRangeRequired(TypedDict):
-    #: The items, in order.
+    #: The entries, in order.
     items: list[LogEntry]
     #: Continue with `after` set to it: it also counts filtered entries.
     covered: int
@@ -1718,9 +1710,9 @@ class LogStats(TypedDict):
     last: int
     #: The newest applied entry.
     applied: int
-    #: The term of the leader.
+    #: The term of the newest applied entry.
     term: int
-    #: The time of the entry, in milliseconds since 1970.
+    #: When the newest applied entry was logged, in milliseconds since 1970.
     at: float
     #: Entries skipped because their type was unknown.
     unknown_entries: int
@@ -1728,7 +1720,6 @@ class LogStats(TypedDict):
     rule_faults: int
     #: The digest of all outcomes; equal on nodes that decided the same.
     digest: str
-    #: The snapshots of the group on this node.
     snapshots: Snapshots
 
 
@@ -1740,7 +1731,7 @@ class LogPage(TypedDict):
     first: int
     #: All 256 entries are there.
     complete: bool
-    #: The items, in order.
+    #: The entries, in order.
     items: list[LogEntry]
 
 
@@ -1799,7 +1790,7 @@ _DiffKeys0 = TypedDict("_DiffKeys0", {"from": DiffFrom})
 
 class Diff(_DiffKeys0):
     """A page of the rows that differ between two states."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[RowChange]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -1975,7 +1966,7 @@ class RaftStatusLastDivergence(TypedDict):
     verdict: Literal["right", "wrong", "unknown"]
     #: The other node.
     other: str
-    #: The time of the entry, in milliseconds since 1970.
+    #: When the difference was found, in milliseconds since 1970.
     at: float
 
 
@@ -1991,15 +1982,14 @@ class RaftStatusClock(TypedDict):
 class RaftStatusGroupsItem(TypedDict):
     #: The name of the group, such as `main` or `job/42`.
     group: str
-    #: The entry of `main` that created the group. It is unique, even if a later group has the same name.
+    #: The entry of `main` that created the group. A later group of the same name has another.
     incarnation: int
-    #: The role of the node.
     role: Role
-    #: The term of the leader.
+    #: The current term.
     term: int
-    #: The node id of the leader, if one is known.
+    #: The node id of the leader; null: none is known.
     leader_id: Optional[str]
-    #: The newest entry that a majority has.
+    #: The newest entry that is known to be committed.
     commit_index: int
     #: The newest entry whose outcome is visible here.
     applied_index: int
@@ -2024,7 +2014,7 @@ class Hosting(TypedDict):
 
 
 class _LinkRequired(TypedDict):
-    #: The id of the node.
+    #: The id of the other node.
     node_id: str
     #: `waiting`: before the next attempt.
     state: Literal["up", "connecting", "waiting"]
@@ -2044,7 +2034,7 @@ class Link(_LinkRequired, total=False):
 
 class RaftStatus(TypedDict):
     """The state of consensus, as one node sees it."""
-    #: The id of the node.
+    #: The id of the node that answers.
     node_id: str
     #: The node is part of a cluster.
     raft_enabled: bool
@@ -2054,7 +2044,7 @@ class RaftStatus(TypedDict):
     pysyncobj_available: bool
     #: A leader is known.
     raft_initialized: bool
-    #: Who leads: `raft`, `bully` or `hybrid`; `solo` for a standalone node without a chosen mode.
+    #: `raft`, `bully`, `hybrid` or `etcd`; `solo` for a standalone node without a chosen mode.
     consensus_mode: str
     #: The settings in use.
     config: RaftStatusConfig
@@ -2068,13 +2058,12 @@ class RaftStatus(TypedDict):
     timestamp: float
     #: Set when the node was removed from the members.
     removed: Optional[RaftStatusRemoved]
-    #: The role of the node.
     role: Role
-    #: The term of the leader.
+    #: The current term.
     term: int
-    #: The node id of the leader, if one is known.
+    #: The node id of the leader; null: none is known.
     leader_id: Optional[str]
-    #: The newest entry that a majority has.
+    #: The newest entry that is known to be committed.
     commit_index: int
     #: The newest entry whose outcome is visible here.
     applied_index: int
@@ -2104,7 +2093,6 @@ class RaftStatus(TypedDict):
     quiesced: Optional[bool]
     #: The voter that leadership is being transferred to.
     transfer: Optional[str]
-    #: The part of the log that this node holds.
     history: History
     #: The last difference between nodes; null: none.
     last_divergence: Optional[RaftStatusLastDivergence]
@@ -2135,21 +2123,20 @@ class GroupRaftStatus(TypedDict):
     """The state of consensus in one group."""
     #: The name of the group, such as `main` or `job/42`.
     group: str
-    #: The entry of `main` that created the group. It is unique, even if a later group has the same name.
+    #: The entry of `main` that created the group. A later group of the same name has another.
     incarnation: int
-    #: The role of the node.
     role: Role
-    #: The term of the leader.
+    #: The current term.
     term: int
-    #: The node id of the leader, if one is known.
+    #: The node id of the leader; null: none is known.
     leader_id: Optional[str]
-    #: The newest entry that a majority has.
+    #: The newest entry that is known to be committed.
     commit_index: int
     #: The newest entry whose outcome is visible here.
     applied_index: int
     #: The newest entry in the log, committed or not.
     last_index: int
-    #: The id of the node.
+    #: The id of the node that answers.
     node_id: str
     #: The clock of the node, in milliseconds since 1970.
     timestamp: float
@@ -2177,7 +2164,6 @@ class GroupRaftStatus(TypedDict):
     quiesced: Optional[bool]
     #: The voter that leadership is being transferred to.
     transfer: Optional[str]
-    #: The part of the log that this node holds.
     history: History
 
 
@@ -2209,9 +2195,8 @@ class TakeSnapshotResponseErased(TypedDict):
 
 
 class _TakeSnapshotResponseRequired(TypedDict):
-    #: The index of the entry.
+    #: The last entry that the snapshot includes.
     index: int
-    #: The snapshots of the group on this node.
     snapshots: Snapshots
 
 
@@ -2250,9 +2235,9 @@ class ListedFleetNode(TypedDict):
     node_id: str
     #: The roles of the node. Its operator chooses the names.
     roles: list[str]
-    #: Null: it has no GPU.
+    #: The model of its GPUs; null: it has none.
     gpu_model: Optional[str]
-    #: Its GPUs.
+    #: The number of its GPUs.
     gpu_count: int
     #: Its CPUs, in thousandths.
     cpu_milli: int
@@ -2276,15 +2261,9 @@ class ListedFleetNode(TypedDict):
     is_drained: bool
     #: Its load and health. Unless `normal`, it gets items last, and no jobs.
     level: Literal["normal", "degraded", "overloaded"]
-    #: It failed items that others completed, and gets no work until then; null: it is not benched.
-    benched_until: Optional[float]
-    #: It fails item after item, and gets the next one no sooner; null: it does not have to wait.
-    slowed_until: Optional[float]
-    #: It is alive, at the level `normal`, and neither drained nor benched.
-    can_accept_jobs: bool
     #: The entry that first registered it.
     registered_index: int
-    #: The time of its last change of state.
+    #: When its state last changed, in milliseconds since 1970.
     state_since: float
     #: When it was last found dead; null: never.
     died_at: Optional[float]
@@ -2292,6 +2271,12 @@ class ListedFleetNode(TypedDict):
     entry_index: int
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
+    #: It failed items that others completed, and gets no work until then; null: it is not benched.
+    benched_until: Optional[float]
+    #: It fails item after item, and gets the next one no sooner; null: it does not have to wait.
+    slowed_until: Optional[float]
+    #: It is alive, at the level `normal`, and neither drained nor benched.
+    can_accept_jobs: bool
     #: Its load in the last heartbeat. Null if it is silent, if no leader answers, and in the past.
     load: Optional[ListedFleetNodeLoad]
     #: The highest of `cpu_percent`, `memory_percent` and the load average in percent of its CPUs (of ten, if it names none). Null if `load` is null.
@@ -2302,7 +2287,7 @@ class ListedFleetNode(TypedDict):
 
 class FleetNodePage(TypedDict):
     """A page of nodes."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[ListedFleetNode]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -2323,9 +2308,9 @@ class FleetNode(TypedDict):
     node_id: str
     #: The roles of the node. Its operator chooses the names.
     roles: list[str]
-    #: Null: it has no GPU.
+    #: The model of its GPUs; null: it has none.
     gpu_model: Optional[str]
-    #: Its GPUs.
+    #: The number of its GPUs.
     gpu_count: int
     #: Its CPUs, in thousandths.
     cpu_milli: int
@@ -2349,15 +2334,9 @@ class FleetNode(TypedDict):
     is_drained: bool
     #: Its load and health. Unless `normal`, it gets items last, and no jobs.
     level: Literal["normal", "degraded", "overloaded"]
-    #: It failed items that others completed, and gets no work until then; null: it is not benched.
-    benched_until: Optional[float]
-    #: It fails item after item, and gets the next one no sooner; null: it does not have to wait.
-    slowed_until: Optional[float]
-    #: It is alive, at the level `normal`, and neither drained nor benched.
-    can_accept_jobs: bool
     #: The entry that first registered it.
     registered_index: int
-    #: The time of its last change of state.
+    #: When its state last changed, in milliseconds since 1970.
     state_since: float
     #: When it was last found dead; null: never.
     died_at: Optional[float]
@@ -2365,6 +2344,12 @@ class FleetNode(TypedDict):
     entry_index: int
     #: The entry of the last change, with the epoch as in a token; also the ETag.
     changed_index: int
+    #: It failed items that others completed, and gets no work until then; null: it is not benched.
+    benched_until: Optional[float]
+    #: It fails item after item, and gets the next one no sooner; null: it does not have to wait.
+    slowed_until: Optional[float]
+    #: It is alive, at the level `normal`, and neither drained nor benched.
+    can_accept_jobs: bool
 
 
 class FleetNodeEvent(TypedDict):
@@ -2383,14 +2368,14 @@ class FleetNodeEvent(TypedDict):
 
 class FleetNodeHistory(TypedDict):
     """The changes of a node, newest first. Changes in trimmed parts of the log are missing."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[FleetNodeEvent]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
 
 
 class Load(TypedDict, total=False):
-    """The load in thousandths; above 800 the node gets no new job."""
+    """The use of its resources in percent, and its load average."""
     #: Busy processors, in percent.
     cpu_percent: float
     #: Used memory, in percent.
@@ -2444,7 +2429,7 @@ class HeartbeatHeardGossip(TypedDict):
 
 
 class _HeartbeatHeardRequired(TypedDict):
-    #: The id of the node.
+    #: The id of the node that reported.
     node_id: str
     #: The node is drained: it gets no new work, and finishes the work it has.
     is_drained: bool
@@ -2517,7 +2502,7 @@ class Overview(TypedDict):
 
 class AlertItems(TypedDict):
     """An alert, with a page of its items, oldest first."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[WorkItem]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -2587,7 +2572,7 @@ class FleetMachine(TypedDict):
 
 class FleetPage(TypedDict):
     """A page of machines."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[FleetMachine]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -2679,7 +2664,7 @@ class TimelineRow(TypedDict):
 
 class Timeline(TypedDict):
     """A page of machines by name, with their attempts."""
-    #: The items, in order.
+    #: The items of this page, in order.
     items: list[TimelineRow]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
@@ -2772,7 +2757,7 @@ class Upgrade(TypedDict):
 class NewWork(TypedDict, total=False):
     #: The id of the item.
     work_id: str
-    #: The kind of work; claims can ask for some kinds only.
+    #: The kind of work, by which claims can filter.
     work_type: str
     #: The queue of the item.
     queue: str
@@ -2796,7 +2781,7 @@ class NewWork(TypedDict, total=False):
     excluded_nodes: Sequence[str]
     #: The only node that may claim the item; null: any.
     target_node: Optional[str]
-    #: Refuses a second item with this key until the first is over.
+    #: Refuses a second item with this key until the first has ended.
     unique_key: Optional[str]
     #: Items with different keys take turns, so that one group cannot hold up the others.
     group_key: Optional[str]
