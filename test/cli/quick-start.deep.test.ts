@@ -3,7 +3,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../support/folder.ts';
-import { listening, runWith, start } from './started-node.ts';
+import { startNode } from '../support/processes/fixtures.ts';
+import { runWith } from './started-node.ts';
 
 /** Returns the scripts that a command ran, and the sources inside those of the bundle. */
 async function listLoaded(words: string, env: NodeJS.ProcessEnv = {}): Promise<readonly string[]> {
@@ -25,7 +26,7 @@ const SLOW =
   /undici|node_modules\/(?!commander|zod)|^src\/(projections|node|api\/(routes|server))\//;
 
 test('everyday commands load no server, no projection and no library outside the bundle', async () => {
-  const QUORATE_URL = await listening(start(await temporaryFolder()));
+  const QUORATE_URL = (await startNode()).url;
   for (const words of ['work add w1 --config {"a":1}', 'work show w1', 'work list', 'status']) {
     const loaded = await listLoaded(words, { QUORATE_URL });
     expect(loaded).toContain('src/client/client.ts');

@@ -194,9 +194,7 @@ function addExport(log: Command, invocation: Invocation, ends: ExitCallback): vo
   addRangeOptions(addLogOptions(log.command('export'), invocation))
     .description('copy the log, as lines of JSON or as stored bytes')
     .addOption(
-      new Option('--format <format>', 'form of the copy')
-        .choices(EXPORT_FORMATS)
-        .default('ndjson'),
+      new Option('--format <format>', 'form of the copy').choices(EXPORT_FORMATS).default('ndjson'),
     )
     .option('--out <file>', 'file to write (default: stdout)')
     .option('--resume', 'continue an interrupted export, or add what is new since the last one')
