@@ -1,9 +1,9 @@
 /** Drills as they run: in copies of the tree, from which a defence is taken away. */
 import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { copyOf, drop } from '../../../tools/drill/copies.ts';
 import { judged } from '../../../tools/drill/judging.ts';
 import type { Mutation } from '../../../tools/drill/mutation.ts';
@@ -15,17 +15,21 @@ import { until } from '../../support/condition.ts';
 
 const PROJECT = join(import.meta.dirname, '../../..');
 
-/** The tree as it is. */
-function copied(): string {
-  const root = copyOf();
-  onTestFinished(() => drop(root));
-  return root;
+/** The tests share one copy, because tsx caches compiled files by their path. */
+const root = copyOf();
+afterAll(() => drop(root));
+
+/** Writes a file into the copy, and undoes the change after the test. */
+function plant(path: string, text: string): void {
+  const file = join(root, path);
+  const before = existsSync(file) ? readFileSync(file) : undefined;
+  onTestFinished(() => (before === undefined ? rmSync(file) : writeFileSync(file, before)));
+  writeFileSync(file, text);
 }
 
-/** What is written here is part of the tree as it is. */
+/** Returns the unmutated tree with these files added. */
 function treeWith(files: Readonly<Record<string, string>>) {
-  const root = copied();
-  for (const [path, text] of Object.entries(files)) writeFileSync(join(root, path), text);
+  for (const [path, text] of Object.entries(files)) plant(path, text);
   const failed: string[] = [];
   return { tree: new SoundTree(root, (what) => failed.push(what)), failed };
 }
@@ -33,7 +37,7 @@ function treeWith(files: Readonly<Record<string, string>>) {
 const FEW = { cores: 1, wholeNodes: 1 };
 const TOLD = MUTATIONS.find(({ name }) => name === 'told-of-another-entry')!;
 
-test('what noticed a mutation before is tried alone, and all else where it does not any more', async () => {
+test('the known catcher runs first, and a search follows if it misses the mutation', async () => {
   const { tree, failed } = treeWith({});
   const known = { scenario: 'told-of-what-it-lacks.txt' };
   const again = await judged(tree, TOLD, FEW, known);
@@ -44,7 +48,7 @@ test('what noticed a mutation before is tried alone, and all else where it does 
   expect(failed).toEqual([]);
 });
 
-test('a scenario that fails where nothing is taken away has noticed nothing, and another may have', async () => {
+test('a scenario that also fails without the mutation is passed over for another', async () => {
   const { tree, failed } = treeWith({
     'test/conformance/raft/scenarios/a-stale-one.txt': 'nodes a\nexpect a role leader\n',
   });
@@ -78,13 +82,13 @@ import { test } from 'vitest';
 test('reads what was not copied', () => void readFileSync('README.md'));
 `;
 
-test('a test that fails where nothing is taken away has noticed nothing', async () => {
+test('a test that also fails without the mutation does not catch it', async () => {
   const { tree, failed } = treeWith({ 'test/fails-anyway.test.ts': FAILS_ANYWAY });
   expect(await judged(tree, HARMLESS, FEW)).toEqual({ kind: 'survived' });
   expect(failed).toEqual(['test/fails-anyway.test.ts']);
 });
 
-test('what passed once where nothing is taken away is believed from then on, unless it was late', async () => {
+test('a catcher runs once on the unmutated tree, and again after each timeout', async () => {
   const scenario = 'told-of-what-it-lacks.txt';
   const { tree } = treeWith({});
   const noticed: Noticed = {
@@ -95,16 +99,16 @@ test('what passed once where nothing is taken away is believed from then on, unl
   };
   const caught = { kind: 'caught', by: 'in words', seeds: undefined, catcher: { scenario } };
   expect(await tree.believed(noticed, CORES)).toEqual(caught);
-  writeFileSync(join(tree.root, 'test/conformance/raft/scenarios', scenario), 'nonsense');
+  plant(join('test/conformance/raft/scenarios', scenario), 'nonsense');
   expect(await tree.believed(noticed, CORES)).toEqual(caught);
   expect(await tree.believed({ ...noticed, isByTime: true }, CORES)).toBeUndefined();
 });
 
-test('what a drill begins with is not tried again', async () => {
+test('a catcher that passed before the drill is not checked again', async () => {
   const { tree } = treeWith({});
   const known = { scenario: 'told-of-what-it-lacks.txt' };
   await tree.expectSound([TOLD], new Map([[TOLD.name, known]]));
-  writeFileSync(join(tree.root, 'test/conformance/raft/scenarios', known.scenario), 'nonsense');
+  plant(join('test/conformance/raft/scenarios', known.scenario), 'nonsense');
   const noticed = await attempted(tree.root, CORES, { scenarios: [known.scenario], seeds: [] });
   expect(noticed).toMatchObject({ catchers: [known], isByTime: false });
   expect(await tree.believed(noticed!, CORES)).toMatchObject({ catcher: known });
@@ -124,13 +128,13 @@ test.each([
   ['waits for too long', WAITS, true],
   ['hangs', HANGS, true],
   ['fails', FAILS_ANYWAY, false],
-])('a test that %s is known for that', async (_what, text, isByTime) => {
+])('the report of a test that %s shows whether it timed out', async (_what, text, isByTime) => {
   const { tree } = treeWith({ 'test/planted.test.ts': text });
   expect(await failing(tree.root, ['test/planted.test.ts'])).toMatchObject({ isByTime });
 });
 
 test('where a mutation names no test files, none are run', async () => {
-  expect(await failing(copied(), [])).toBeUndefined();
+  expect(await failing(root, [])).toBeUndefined();
 });
 
 test('a process that spins in silence is ended, with those that it started', async () => {
@@ -143,7 +147,7 @@ test('a process that spins in silence is ended, with those that it started', asy
   await until('what it started is gone', () => !isRunning(child));
 });
 
-test('a process is not ended because whoever listens stood still', async () => {
+test('a stall of the parent does not count as silence of the child', async () => {
   const speak = `let said = 0; setInterval(() => { console.log(said += 1); if (said === 40) process.exit(); }, 100);`;
   const speaking = ran(['-e', speak], PROJECT, 2_000);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_000);
@@ -159,7 +163,7 @@ function isRunning(pid: number): boolean {
   }
 }
 
-test('a drill takes a defence away in a copy and says what notices, and which bug it was', async () => {
+test('a drill prints the bug, the mutation and its catcher', async () => {
   const words = ['tools/drill/drill.ts', '--only', 'told-of-another-entry', '--seeds', '5'];
   const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', ...words], {
     cwd: PROJECT,
