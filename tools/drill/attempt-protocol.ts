@@ -28,8 +28,8 @@ export function announce(catcher: Catcher): void {
 }
 
 /** Parses the last complete line of output. Returns undefined if there is none. */
-export function parseLastLine(said: string): Line | undefined {
-  const last = said.split('\n').at(-2);
+export function parseLastLine(stdout: string): Line | undefined {
+  const last = stdout.split('\n').at(-2);
   return last === undefined ? undefined : (JSON.parse(last) as Line);
 }
 

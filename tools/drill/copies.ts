@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Mutation } from './mutation.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -25,24 +25,27 @@ const COPIED = [
 ];
 
 /** Copies the tree at `root` into a temporary directory, and returns that directory. */
-export function copyOf(root = ROOT): string {
+export function copyTree(root = ROOT): string {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-drill-'));
   for (const path of COPIED) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
-    cpSync(join(root, path), join(folder, path), { recursive: true });
+    cpSync(join(root, path), join(folder, path), {
+      recursive: true,
+      filter: (source) => basename(source) !== 'node_modules',
+    });
   }
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   return folder;
 }
 
 /** Retries, because exiting processes may still write into the directory. */
-export function drop(folder: string): void {
+export function removeCopy(folder: string): void {
   rmSync(folder, { recursive: true, maxRetries: 5 });
 }
 
 /** Copies the tree, applies the mutation, and returns the directory of the copy. */
 export function createMutant(root: string, { name, patches }: Mutation): string {
-  const folder = copyOf(root);
+  const folder = copyTree(root);
   for (const { file, find, replace } of patches) {
     const path = join(folder, 'src', file);
     const text = readFileSync(path, 'utf8');

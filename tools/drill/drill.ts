@@ -12,12 +12,12 @@
 import { performance } from 'node:perf_hooks';
 import { markdownTable, plainTable, seconds } from '../table.ts';
 import { type Catcher, type Catchers, record, readCatchers } from './catchers.ts';
-import { copyOf, drop } from './copies.ts';
-import { judged, unnoticed } from './judging.ts';
+import { copyTree, removeCopy } from './copies.ts';
+import { judgeMutation, unnoticed } from './judging.ts';
 import type { Mutation } from './mutation.ts';
 import { MUTATIONS } from './mutations.ts';
 import { selectMutations, type Options, parseOptions } from './options.ts';
-import { SoundTree } from './sound-tree.ts';
+import { Baseline } from './baseline.ts';
 import {
   bugsTable,
   closingLines,
@@ -56,14 +56,14 @@ async function runDrill(options: Options, chosen: readonly Mutation[]): Promise<
     .filter(isLeftOut)
     .map((mutation) => [mutation, unnoticed(mutation)]);
   // Work from one copy, because the source may be edited during the drill.
-  const tree = new SoundTree(copyOf(), (what) =>
+  const tree = new Baseline(copyTree(), (what) =>
     console.error(`${what} also fails without the mutation, so it is ignored`),
   );
   try {
-    await tree.expectSound(tried, known);
+    await tree.verify(tried, known);
     await forEachConcurrently(tried, processes, async (mutation) => {
       const most = { cores: seeds, wholeNodes };
-      const verdict = await judged(tree, mutation, most, known.get(mutation.name));
+      const verdict = await judgeMutation(tree, mutation, most, known.get(mutation.name));
       verdicts.push([mutation, verdict]);
       // Record each result at once, because a long drill may be interrupted.
       if (options.record === true && verdict.kind === 'caught')
@@ -73,7 +73,7 @@ async function runDrill(options: Options, chosen: readonly Mutation[]): Promise<
       );
     });
   } finally {
-    drop(tree.root);
+    removeCopy(tree.root);
   }
   return verdicts;
 }

@@ -6,23 +6,23 @@
  *   beyond it     the test files it names ────── nothing ──▶ seeds of whole nodes ─── nothing ──▶ survived
  * ```
  *
- * A recorded catcher is tried first. A check that also fails without the mutation does not count (`sound-tree.ts`).
+ * A recorded catcher is tried first. A check that also fails without the mutation does not count (`baseline.ts`).
  */
 import type { Catcher } from './catchers.ts';
-import { drop, createMutant } from './copies.ts';
+import { removeCopy, createMutant } from './copies.ts';
 import { isOfCore, type Mutation } from './mutation.ts';
 import {
-  attempted,
+  runAttempt,
   type AttemptFile,
   CORE_TESTS,
   CORES,
-  failing,
-  type Noticed,
+  runTests,
+  type Detection,
   runCatcher,
   WHOLE_NODES,
   describeCatcher,
-} from './noticing.ts';
-import type { Caught, SoundTree } from './sound-tree.ts';
+} from './checks.ts';
+import type { Caught, Baseline } from './baseline.ts';
 import { firstSeeds } from './attempt-protocol.ts';
 
 /** The most seeds that are tried on a mutation. */
@@ -34,11 +34,11 @@ export interface Seeds {
 export type Verdict =
   Caught | { readonly kind: 'excused'; readonly why: string } | { readonly kind: 'survived' };
 
-type Search = () => Promise<Noticed | undefined>;
+type Search = () => Promise<Detection | undefined>;
 
 /** @param known the recorded catcher of the mutation */
-export async function judged(
-  tree: SoundTree,
+export async function judgeMutation(
+  tree: Baseline,
   mutation: Mutation,
   seeds: Seeds,
   known?: Catcher,
@@ -48,13 +48,13 @@ export async function judged(
   const again: Search[] = known === undefined ? [] : [() => retryCatcher(folder, known, file)];
   try {
     for (const search of [...again, ...searches(folder, mutation, seeds)]) {
-      const noticed = await search();
-      const caught = noticed === undefined ? undefined : await tree.believed(noticed, file);
+      const detection = await search();
+      const caught = detection === undefined ? undefined : await tree.confirm(detection, file);
       if (caught !== undefined) return caught;
     }
     return unnoticed(mutation);
   } finally {
-    drop(folder);
+    removeCopy(folder);
   }
 }
 
@@ -62,22 +62,25 @@ async function retryCatcher(
   folder: string,
   known: Catcher,
   file: AttemptFile,
-): Promise<Noticed | undefined> {
-  const noticed = await runCatcher(folder, known, file);
+): Promise<Detection | undefined> {
+  const detection = await runCatcher(folder, known, file);
   // Running one recorded seed does not show how many seeds a search needs.
-  return noticed === undefined
+  return detection === undefined
     ? undefined
-    : { ...noticed, by: `again ${describeCatcher(known)}`, seeds: undefined };
+    : { ...detection, by: `again ${describeCatcher(known)}`, seeds: undefined };
 }
 
 /** Returns the searches in the order in which to try them. */
 function searches(folder: string, mutation: Mutation, most: Seeds): readonly Search[] {
   if (isOfCore(mutation)) {
     const tries = { scenarios: 'all', seeds: firstSeeds(most.cores) } as const;
-    return [() => attempted(folder, CORES, tries), () => failing(folder, [CORE_TESTS])];
+    return [() => runAttempt(folder, CORES, tries), () => runTests(folder, [CORE_TESTS])];
   }
   const tries = { scenarios: [], seeds: firstSeeds(most.wholeNodes) };
-  return [() => failing(folder, mutation.tests ?? []), () => attempted(folder, WHOLE_NODES, tries)];
+  return [
+    () => runTests(folder, mutation.tests ?? []),
+    () => runAttempt(folder, WHOLE_NODES, tries),
+  ];
 }
 
 /** Returns the verdict for a mutation that no check detected. */

@@ -4,8 +4,8 @@
  */
 import { spawn } from 'node:child_process';
 
-export interface Ended {
-  readonly said: string;
+export interface ProcessResult {
+  readonly stdout: string;
   readonly stderr: string;
   /** The exit code, or undefined if a signal ended the process. */
   readonly code: number | undefined;
@@ -32,14 +32,18 @@ function endGroup(pid: number): void {
 process.on('exit', () => running.forEach(endGroup));
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130));
 
-export function ran(args: readonly string[], cwd: string, idleTimeoutMs: number): Promise<Ended> {
+export function runNode(
+  args: readonly string[],
+  cwd: string,
+  idleTimeoutMs: number,
+): Promise<ProcessResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, args, { cwd, detached: true });
     const { pid, stdout, stderr } = child;
     child.once('error', reject);
     if (pid === undefined) return;
     running.add(pid);
-    const output = { said: '', stderr: '' };
+    const output = { stdout: '', stderr: '' };
     let silence = 0;
     let wasSilent = false;
     const watchdog = setInterval(() => {
@@ -49,7 +53,7 @@ export function ran(args: readonly string[], cwd: string, idleTimeoutMs: number)
       endGroup(pid);
     }, TICK_MS);
     stdout.setEncoding('utf8').on('data', (text: string) => {
-      output.said += text;
+      output.stdout += text;
       silence = 0;
     });
     stderr.setEncoding('utf8').on('data', (text: string) => {

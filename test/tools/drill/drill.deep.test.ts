@@ -4,20 +4,20 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { copyOf, drop } from '../../../tools/drill/copies.ts';
-import { judged } from '../../../tools/drill/judging.ts';
+import { copyTree, removeCopy } from '../../../tools/drill/copies.ts';
+import { judgeMutation } from '../../../tools/drill/judging.ts';
 import type { Mutation } from '../../../tools/drill/mutation.ts';
 import { MUTATIONS } from '../../../tools/drill/mutations.ts';
-import { attempted, CORES, failing, type Noticed } from '../../../tools/drill/noticing.ts';
-import { ran } from '../../../tools/drill/processes.ts';
-import { SoundTree } from '../../../tools/drill/sound-tree.ts';
+import { runAttempt, CORES, runTests, type Detection } from '../../../tools/drill/checks.ts';
+import { runNode } from '../../../tools/drill/processes.ts';
+import { Baseline } from '../../../tools/drill/baseline.ts';
 import { until } from '../../support/condition.ts';
 
 const PROJECT = join(import.meta.dirname, '../../..');
 
 /** The tests share one copy, because tsx caches compiled files by their path. */
-const root = copyOf();
-afterAll(() => drop(root));
+const root = copyTree();
+afterAll(() => removeCopy(root));
 
 /** Writes a file into the copy, and undoes the change after the test. */
 function plant(path: string, text: string): void {
@@ -31,7 +31,7 @@ function plant(path: string, text: string): void {
 function treeWith(files: Readonly<Record<string, string>>) {
   for (const [path, text] of Object.entries(files)) plant(path, text);
   const failed: string[] = [];
-  return { tree: new SoundTree(root, (what) => failed.push(what)), failed };
+  return { tree: new Baseline(root, (what) => failed.push(what)), failed };
 }
 
 const FEW = { cores: 1, wholeNodes: 1 };
@@ -40,10 +40,10 @@ const TOLD = MUTATIONS.find(({ name }) => name === 'told-of-another-entry')!;
 test('the known catcher runs first, and a search follows if it misses the mutation', async () => {
   const { tree, failed } = treeWith({});
   const known = { scenario: 'told-of-what-it-lacks.txt' };
-  const again = await judged(tree, TOLD, FEW, known);
+  const again = await judgeMutation(tree, TOLD, FEW, known);
   expect(again).toMatchObject({ kind: 'caught', by: 'again told-of-what-it-lacks' });
   const other = { scenario: 'constrained-election.txt' };
-  const searched = await judged(tree, TOLD, FEW, other);
+  const searched = await judgeMutation(tree, TOLD, FEW, other);
   expect(searched).toMatchObject({ kind: 'caught', by: 'told-of-what-it-lacks', catcher: known });
   expect(failed).toEqual([]);
 });
@@ -52,7 +52,7 @@ test('a scenario that also fails without the mutation is passed over for another
   const { tree, failed } = treeWith({
     'test/conformance/raft/scenarios/a-stale-one.txt': 'nodes a\nexpect a role leader\n',
   });
-  const verdict = await judged(tree, TOLD, FEW, { scenario: 'constrained-election.txt' });
+  const verdict = await judgeMutation(tree, TOLD, FEW, { scenario: 'constrained-election.txt' });
   expect(verdict).toMatchObject({
     kind: 'caught',
     by: 'told-of-what-it-lacks',
@@ -84,34 +84,34 @@ test('reads what was not copied', () => void readFileSync('README.md'));
 
 test('a test that also fails without the mutation does not catch it', async () => {
   const { tree, failed } = treeWith({ 'test/fails-anyway.test.ts': FAILS_ANYWAY });
-  expect(await judged(tree, HARMLESS, FEW)).toEqual({ kind: 'survived' });
+  expect(await judgeMutation(tree, HARMLESS, FEW)).toEqual({ kind: 'survived' });
   expect(failed).toEqual(['test/fails-anyway.test.ts']);
 });
 
 test('a catcher runs once on the unmutated tree, and again after each timeout', async () => {
   const scenario = 'told-of-what-it-lacks.txt';
   const { tree } = treeWith({});
-  const noticed: Noticed = {
+  const detection: Detection = {
     by: 'in words',
     seeds: undefined,
     catchers: [{ scenario }],
-    isByTime: false,
+    timedOut: false,
   };
   const caught = { kind: 'caught', by: 'in words', seeds: undefined, catcher: { scenario } };
-  expect(await tree.believed(noticed, CORES)).toEqual(caught);
+  expect(await tree.confirm(detection, CORES)).toEqual(caught);
   plant(join('test/conformance/raft/scenarios', scenario), 'nonsense');
-  expect(await tree.believed(noticed, CORES)).toEqual(caught);
-  expect(await tree.believed({ ...noticed, isByTime: true }, CORES)).toBeUndefined();
+  expect(await tree.confirm(detection, CORES)).toEqual(caught);
+  expect(await tree.confirm({ ...detection, timedOut: true }, CORES)).toBeUndefined();
 });
 
 test('a catcher that passed before the drill is not checked again', async () => {
   const { tree } = treeWith({});
   const known = { scenario: 'told-of-what-it-lacks.txt' };
-  await tree.expectSound([TOLD], new Map([[TOLD.name, known]]));
+  await tree.verify([TOLD], new Map([[TOLD.name, known]]));
   plant(join('test/conformance/raft/scenarios', known.scenario), 'nonsense');
-  const noticed = await attempted(tree.root, CORES, { scenarios: [known.scenario], seeds: [] });
-  expect(noticed).toMatchObject({ catchers: [known], isByTime: false });
-  expect(await tree.believed(noticed!, CORES)).toMatchObject({ catcher: known });
+  const detection = await runAttempt(tree.root, CORES, { scenarios: [known.scenario], seeds: [] });
+  expect(detection).toMatchObject({ catchers: [known], timedOut: false });
+  expect(await tree.confirm(detection!, CORES)).toMatchObject({ catcher: known });
 });
 
 const WAITS = `
@@ -128,28 +128,32 @@ test.each([
   ['waits for too long', WAITS, true],
   ['hangs', HANGS, true],
   ['fails', FAILS_ANYWAY, false],
-])('the report of a test that %s shows whether it timed out', async (_what, text, isByTime) => {
+])('the report of a test that %s shows whether it timed out', async (_what, text, timedOut) => {
   const { tree } = treeWith({ 'test/planted.test.ts': text });
-  expect(await failing(tree.root, ['test/planted.test.ts'])).toMatchObject({ isByTime });
+  expect(await runTests(tree.root, ['test/planted.test.ts'])).toMatchObject({ timedOut });
 });
 
 test('where a mutation names no test files, none are run', async () => {
-  expect(await failing(root, [])).toBeUndefined();
+  expect(await runTests(root, [])).toBeUndefined();
 });
 
 test('a process that spins in silence is ended, with those that it started', async () => {
   const spin = 'for (;;) {}';
   const start = `require('node:child_process').spawn(process.execPath, ['-e', ${JSON.stringify(spin)}], { stdio: 'ignore' }).pid`;
-  const { said, wasSilent } = await ran(['-e', `console.log(${start}); ${spin}`], PROJECT, 2_000);
+  const { stdout, wasSilent } = await runNode(
+    ['-e', `console.log(${start}); ${spin}`],
+    PROJECT,
+    2_000,
+  );
   expect(wasSilent).toBe(true);
-  const child = Number(said);
+  const child = Number(stdout);
   expect(child).toBeGreaterThan(0);
   await until('what it started is gone', () => !isRunning(child));
 });
 
 test('a stall of the parent does not count as silence of the child', async () => {
   const speak = `let said = 0; setInterval(() => { console.log(said += 1); if (said === 40) process.exit(); }, 100);`;
-  const speaking = ran(['-e', speak], PROJECT, 2_000);
+  const speaking = runNode(['-e', speak], PROJECT, 2_000);
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_000);
   expect(await speaking).toMatchObject({ wasSilent: false, code: 0 });
 });

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Catcher } from './catchers.ts';
-import { type Ended, ran } from './processes.ts';
+import { type ProcessResult, runNode } from './processes.ts';
 import { type Attempt, parseLastLine, type Tries } from './attempt-protocol.ts';
 
 export const CORES = 'tools/drill/attempt.ts';
@@ -16,7 +16,7 @@ const HEAP_LIMIT = '--max-old-space-size=1024';
 /** The timeout for test files, which print nothing until they end. A single named test gets the shorter timeout. */
 const TESTS_TIMEOUT_MS = 180_000;
 
-export interface Noticed {
+export interface Detection {
   /** Describes the failed checks, for display. */
   readonly by: string;
   /** The number of seeds tried until one failed. Undefined if none failed or they were not counted. */
@@ -24,7 +24,7 @@ export interface Noticed {
   /** The checks that failed, fastest first. */
   readonly catchers: readonly Catcher[];
   /** True if a check timed out or hung. */
-  readonly isByTime: boolean;
+  readonly timedOut: boolean;
 }
 
 /** Runs a single check. `file` selects the simulator for a seed. */
@@ -32,10 +32,14 @@ export function runCatcher(
   folder: string,
   catcher: Catcher,
   file: AttemptFile,
-): Promise<Noticed | undefined> {
+): Promise<Detection | undefined> {
   if ('test' in catcher)
-    return failing(folder, [catcher.test], catcher.name === undefined ? undefined : [catcher.name]);
-  return attempted(folder, file, triesOf(catcher));
+    return runTests(
+      folder,
+      [catcher.test],
+      catcher.name === undefined ? undefined : [catcher.name],
+    );
+  return runAttempt(folder, file, triesOf(catcher));
 }
 
 function triesOf(catcher: Exclude<Catcher, { readonly test: string }>): Tries {
@@ -44,28 +48,30 @@ function triesOf(catcher: Exclude<Catcher, { readonly test: string }>): Tries {
     : { scenarios: [catcher.scenario], seeds: [] };
 }
 
-export async function attempted(
+export async function runAttempt(
   folder: string,
   file: AttemptFile,
   tries: Tries,
-): Promise<Noticed | undefined> {
+): Promise<Detection | undefined> {
+  if (tries.scenarios !== 'all' && tries.scenarios.length + tries.seeds.length === 0)
+    return undefined;
   const args = [HEAP_LIMIT, '--import', 'tsx', file, JSON.stringify(tries)];
-  const ended = await ran(args, folder, CHECK_TIMEOUT_MS);
-  const last = parseLastLine(ended.said);
+  const ended = await runNode(args, folder, CHECK_TIMEOUT_MS);
+  const last = parseLastLine(ended.stdout);
   if (last === undefined) throw new Error(`an attempt printed nothing: ${ended.stderr}`);
-  if ('found' in last) return noticedIn(last.found);
+  if ('found' in last) return detectionIn(last.found);
   if (isHung(ended)) return hangResult(last.trying);
   throw new Error(`an attempt ended at ${describeCatcher(last.trying)}: ${ended.stderr}`);
 }
 
 /** Returns whether the process timed out, or aborted as it does when out of memory. */
-function isHung({ wasSilent, signal }: Ended): boolean {
+function isHung({ wasSilent, signal }: ProcessResult): boolean {
   return wasSilent || signal === 'SIGABRT';
 }
 
-function hangResult(catcher: Catcher): Noticed {
+function hangResult(catcher: Catcher): Detection {
   const by = `timed out or ran out of memory (${describeCatcher(catcher)})`;
-  return { by, seeds: undefined, catchers: [catcher], isByTime: true };
+  return { by, seeds: undefined, catchers: [catcher], timedOut: true };
 }
 
 export function describeCatcher(catcher: Catcher): string {
@@ -73,10 +79,10 @@ export function describeCatcher(catcher: Catcher): string {
   return 'seed' in catcher ? `seed ${catcher.seed}` : catcher.test;
 }
 
-function noticedIn(found: Attempt): Noticed | undefined {
+function detectionIn(found: Attempt): Detection | undefined {
   const catchers = catchersIn(found);
   if (catchers.length === 0) return undefined;
-  return { by: describeAttempt(found), seeds: found.seed, catchers, isByTime: false };
+  return { by: describeAttempt(found), seeds: found.seed, catchers, timedOut: false };
 }
 
 function catchersIn({ scenarios, seed }: Attempt): readonly Catcher[] {
@@ -119,11 +125,11 @@ let reportsWritten = 0;
  * Runs test files, or only the tests in `names`, and returns the failures. Throws if a file cannot be loaded, because that
  * does not show that a test detects the mutation.
  */
-export async function failing(
+export async function runTests(
   folder: string,
   files: readonly string[],
   names?: readonly string[],
-): Promise<Noticed | undefined> {
+): Promise<Detection | undefined> {
   const [first] = files;
   // Without file arguments, vitest would run every test.
   if (first === undefined) return undefined;
@@ -137,7 +143,7 @@ export async function failing(
     by: failed.map(({ name }) => name.slice(folder.length + 1)).join(', '),
     seeds: undefined,
     catchers: failed.map((report) => catcherIn(folder, report)),
-    isByTime: failed.some(hasTimedOut),
+    timedOut: failed.some(hasTimedOut),
   };
 }
 
@@ -175,7 +181,7 @@ async function runVitest(
   // Shorten the timeouts, because mutations often make tests hang.
   const timeouts = ['--testTimeout=30000', '--hookTimeout=30000'];
   const silence = names?.length === 1 ? CHECK_TIMEOUT_MS : TESTS_TIMEOUT_MS;
-  const ended = await ran([...args, ...only, ...timeouts], folder, silence);
+  const ended = await runNode([...args, ...only, ...timeouts], folder, silence);
   if (existsSync(outputFile))
     return (JSON.parse(readFileSync(outputFile, 'utf8')) as { testResults: FileReport[] })
       .testResults;

@@ -7,20 +7,20 @@
 import type { Catcher, Catchers } from './catchers.ts';
 import { isOfCore, type Mutation } from './mutation.ts';
 import {
-  attempted,
+  runAttempt,
   type AttemptFile,
   CORE_TESTS,
   CORES,
-  failing,
-  type Noticed,
+  runTests,
+  type Detection,
   runCatcher,
   WHOLE_NODES,
   describeCatcher,
-} from './noticing.ts';
+} from './checks.ts';
 import { firstSeeds } from './attempt-protocol.ts';
 
 /** The number of seeds that must pass on the unmodified tree before a search. */
-const SOUND_SEEDS = { cores: 100, wholeNodes: 5 } as const;
+const BASELINE_SEEDS = { cores: 100, wholeNodes: 5 } as const;
 /** The prefix of all scenario paths. */
 const SCENARIOS = 'scenarios/';
 
@@ -35,7 +35,7 @@ export interface Caught {
   readonly catcher: Catcher;
 }
 
-export class SoundTree {
+export class Baseline {
   readonly root: string;
   readonly #onFailing: (what: string) => void;
   /** The path prefixes of the checks that passed, such as `test/a.test.ts/its name/`. */
@@ -48,7 +48,7 @@ export class SoundTree {
   }
 
   /** Throws if the unmodified tree fails its checks, because every mutation would then appear to be detected. */
-  async expectSound(mutations: readonly Mutation[], known: Catchers): Promise<void> {
+  async verify(mutations: readonly Mutation[], known: Catchers): Promise<void> {
     const searched = mutations.filter(({ name }) => !known.has(name));
     const beyond = searched.filter((mutation) => !isOfCore(mutation));
     if (beyond.length < searched.length) await this.#expectCore();
@@ -57,10 +57,10 @@ export class SoundTree {
   }
 
   /** Returns a verdict for the first of the failed checks that passes without the mutation, if any. */
-  async believed(noticed: Noticed, file: AttemptFile): Promise<Caught | undefined> {
-    const { by, seeds, catchers, isByTime } = noticed;
+  async confirm(detection: Detection, file: AttemptFile): Promise<Caught | undefined> {
+    const { by, seeds, catchers, timedOut } = detection;
     for (const [place, catcher] of catchers.entries()) {
-      if (await this.#passes(catcher, file, isByTime)) {
+      if (await this.#passes(catcher, file, timedOut)) {
         const words =
           place === 0 ? { by, seeds } : { by: describeCatcher(catcher), seeds: undefined };
         return { kind: 'caught', ...words, catcher };
@@ -70,8 +70,8 @@ export class SoundTree {
     return undefined;
   }
 
-  async #passes(catcher: Catcher, file: AttemptFile, isByTime: boolean): Promise<boolean> {
-    if (!isByTime && this.#hasPassed(catcher, file)) return true;
+  async #passes(catcher: Catcher, file: AttemptFile, timedOut: boolean): Promise<boolean> {
+    if (!timedOut && this.#hasPassed(catcher, file)) return true;
     if ((await runCatcher(this.root, catcher, file)) !== undefined) return false;
     this.#note(file, [catcher]);
     return true;
@@ -87,18 +87,18 @@ export class SoundTree {
   }
 
   async #expectCore(): Promise<void> {
-    const seeds = firstSeeds(SOUND_SEEDS.cores);
-    assertPassed('the core', await attempted(this.root, CORES, { scenarios: 'all', seeds }));
-    assertPassed('the core', await failing(this.root, [CORE_TESTS]));
+    const seeds = firstSeeds(BASELINE_SEEDS.cores);
+    assertPassed('the core', await runAttempt(this.root, CORES, { scenarios: 'all', seeds }));
+    assertPassed('the core', await runTests(this.root, [CORE_TESTS]));
     this.#passed.add(SCENARIOS);
     this.#note(CORES, [...seeds.map((seed) => ({ seed })), { test: CORE_TESTS }]);
   }
 
   async #expectWhole(mutations: readonly Mutation[]): Promise<void> {
     const files = [...new Set(mutations.flatMap(({ tests = [] }) => tests))];
-    assertPassed('the tree', await failing(this.root, files));
-    const seeds = firstSeeds(SOUND_SEEDS.wholeNodes);
-    assertPassed('the tree', await attempted(this.root, WHOLE_NODES, { scenarios: [], seeds }));
+    assertPassed('the tree', await runTests(this.root, files));
+    const seeds = firstSeeds(BASELINE_SEEDS.wholeNodes);
+    assertPassed('the tree', await runAttempt(this.root, WHOLE_NODES, { scenarios: [], seeds }));
     const passed = [...seeds.map((seed) => ({ seed })), ...files.map((test) => ({ test }))];
     this.#note(WHOLE_NODES, passed);
   }
@@ -113,14 +113,14 @@ export class SoundTree {
     const scenarios = unique(cores, (one) => ('scenario' in one ? one.scenario : undefined));
     const within = { scenarios, seeds: seedsOf(cores) };
     const beyond = { scenarios: [], seeds: seedsOf(wholeNodes) };
-    assertPassed('the core', await attempted(this.root, CORES, within));
-    assertPassed('the tree', await attempted(this.root, WHOLE_NODES, beyond));
+    assertPassed('the core', await runAttempt(this.root, CORES, within));
+    assertPassed('the tree', await runAttempt(this.root, WHOLE_NODES, beyond));
     const tests = [...cores, ...wholeNodes].filter((one) => 'test' in one);
     const files = unique(tests, ({ test }) => test);
     const names = unique(tests, ({ name }) => name);
     // The name filter applies to all files, so omit it if any catcher is an entire file.
     const areNamed = tests.every(({ name }) => name !== undefined);
-    assertPassed('the tree', await failing(this.root, files, areNamed ? names : undefined));
+    assertPassed('the tree', await runTests(this.root, files, areNamed ? names : undefined));
     this.#note(CORES, cores);
     this.#note(WHOLE_NODES, wholeNodes);
   }
@@ -144,6 +144,6 @@ function unique<Of, Found>(
   return [...new Set(all.map(find))].filter((found) => found !== undefined);
 }
 
-function assertPassed(what: string, noticed: Noticed | undefined): void {
-  if (noticed !== undefined) throw new Error(`${what} fails without a mutation: ${noticed.by}`);
+function assertPassed(what: string, detection: Detection | undefined): void {
+  if (detection !== undefined) throw new Error(`${what} fails without a mutation: ${detection.by}`);
 }
