@@ -14,7 +14,7 @@ import { randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { CommanderError } from 'commander';
 import { Figures } from '../test/support/simulation/story.ts';
-import { type SeedFailure, runSeeds } from './simulate/crew.ts';
+import { type SeedFailure, runSeeds } from './simulate/process-pool.ts';
 import type { RunResult } from './simulate/kinds.ts';
 import { repeatCommand, type Simulation, KINDS, parseOptions } from './simulate/options.ts';
 import { Progress } from './simulate/progress.ts';
@@ -48,19 +48,19 @@ async function printShrunk({ kind, wanted, story }: Simulation, seed: number): P
 /** Runs one seed and prints its events. Returns whether all invariants held. */
 async function runOne(simulation: Simulation, seed: number): Promise<boolean> {
   const { kind, wanted, story } = simulation;
-  const { told, lines, ...ran } = await KINDS[kind].told(seed, wanted);
+  const { told, lines, ...result } = await KINDS[kind].told(seed, wanted);
   const last = lines.slice(Math.max(0, lines.length - story));
   console.log(told);
   if (last.length < lines.length) console.log(`… ${figure(lines.length - last.length)} lines`);
   if (last.length > 0) console.log(last.join('\n'));
   const total = new Figures();
-  add(total, ran);
+  add(total, result);
   console.log('');
   showFigures(total);
-  console.log(`\ntrace ${ran.fingerprint.toString(16).padStart(8, '0')}`);
-  console.log(`seed ${seed} ${ran.isBroken ? 'breaks a law' : 'kept every law'}`);
-  if (ran.isBroken) await printShrunk(simulation, seed);
-  return !ran.isBroken;
+  console.log(`\ntrace ${result.fingerprint.toString(16).padStart(8, '0')}`);
+  console.log(`seed ${seed} ${result.isBroken ? 'breaks a law' : 'kept every law'}`);
+  if (result.isBroken) await printShrunk(simulation, seed);
+  return !result.isBroken;
 }
 
 function* numbered(from: number, count: number): Generator<number, void> {
@@ -80,8 +80,8 @@ async function runMany(simulation: Simulation, from: number, seeds: number): Pro
   const total = new Figures();
   const started = performance.now();
   const progress = new Progress(seeds);
-  const onRan = (ran: RunResult): void => {
-    add(total, ran);
+  const onResult = (result: RunResult): void => {
+    add(total, result);
     progress.step();
   };
   const failed = await runSeeds({
@@ -89,7 +89,7 @@ async function runMany(simulation: Simulation, from: number, seeds: number): Pro
     wanted,
     seeds: numbered(from, seeds),
     processes: Math.min(processes, seeds),
-    onRan,
+    onResult,
   });
   progress.stop();
   if (failed !== undefined) {

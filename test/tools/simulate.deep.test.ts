@@ -1,9 +1,9 @@
-/** The simulator as it runs: one seed is told, and a seed that fails is run again. */
+/** Runs the simulator in real processes. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { runSeeds } from '../../tools/simulate/crew.ts';
+import { runSeeds } from '../../tools/simulate/process-pool.ts';
 
 const PROJECT = join(import.meta.dirname, '../..');
 
@@ -16,7 +16,7 @@ async function simulate(...words: readonly string[]): Promise<string> {
   return stdout;
 }
 
-test('one seed is told: its plan, the end of its story, what happened, its trace; every time the same', async () => {
+test('one seed prints its plan, last events, counters and trace, deterministically', async () => {
   const words = '--seed 3 --nodes 3 --minutes 0.05 --faults crash,partition --story 20';
   const first = await simulate(...words.split(' '));
   expect(first).toContain('seed 3: 3 voters, 0 others, 3000 ms');
@@ -28,7 +28,7 @@ test('one seed is told: its plan, the end of its story, what happened, its trace
   expect(await simulate(...words.split(' '))).toBe(first);
 }, 300_000);
 
-test('fresh seeds say where they begin, and are the same when they are run from there', async () => {
+test('random seeds print their start, and can be repeated from it', async () => {
   const said = await simulate(...'--nodes core --seeds 2 --fresh 3'.split(' '));
   const [, from = ''] = /3 fresh seeds, from (\d+) on\n/.exec(said) ?? [];
   const [, fresh = ''] = said.split(`from ${from} on\n`);
@@ -37,7 +37,7 @@ test('fresh seeds say where they begin, and are the same when they are run from 
   expect(repeated).toContain(`3 seeds from ${from} on kept every law`);
 }, 300_000);
 
-/** A plan without nodes, which nothing but a broken seed comes of. */
+/** A plan without voters, which makes every seed fail. */
 const NOBODY = { nodes: undefined, voters: 0, milliseconds: 1_000, faults: [] };
 
 test.each([
@@ -46,16 +46,16 @@ test.each([
 ] as const)(
   'a seed of %s that fails ends the run and is named',
   async (kind, how) => {
-    const ran: boolean[] = [];
+    const results: boolean[] = [];
     const failed = await runSeeds({
       kind,
       wanted: NOBODY,
       seeds: [5, 6, 7][Symbol.iterator](),
       processes: 1,
-      onRan: ({ isBroken }) => ran.push(isBroken),
+      onResult: ({ isBroken }) => results.push(isBroken),
     });
     expect(failed).toEqual({ seed: 5, how });
-    expect(ran).toEqual(how === undefined ? [true] : []);
+    expect(results).toEqual(how === undefined ? [true] : []);
   },
   300_000,
 );

@@ -1,7 +1,6 @@
 /**
- * The logs of a cluster after a campaign, each held against what clients were told: every acknowledged
- * operation stands in it exactly once, where its answer said, and no key was applied twice. Every node
- * shows its own, from what it has on its own disk, and all show the same.
+ * Audits the log of each node after a campaign. Every acknowledged operation must be at its acknowledged index, no
+ * idempotency key may be applied twice, and all logs must be equal.
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -10,13 +9,13 @@ import { answeredAt, type Operation } from '../../test/support/linearizability/h
 import type { NodeProcess } from '../../test/support/processes/node-process.ts';
 
 const PAGE = 1_000;
-/** Of one kind that are told; the rest are counted. */
-const TOLD_MAX = 10;
+/** The number of violations of each kind to print. The rest are only counted. */
+const PRINTED_MAX = 10;
 const COMPACTED = 410;
-/** For its history to come back, in the background. */
+/** How long to wait for a node to backfill its log. */
 const HISTORY_MS_MAX = 120_000;
 const LOOK_AGAIN_MS = 250;
-/** A page of many entries, of a node of a machine that does other things, too. */
+/** The timeout for one page, which allows for a busy machine. */
 const PAGE_MS_MAX = 30_000;
 
 interface LogItem {
@@ -27,23 +26,22 @@ interface LogItem {
   readonly refusal?: { readonly code: string };
 }
 
-/** What of a log is needed afterwards. */
+/** The summary of one node's log that the audit needs. */
 export interface ReadLog {
-  /** Whose it is. */
   readonly id: string;
   readonly entries: number;
-  /** The last entry that was looked at. */
+  /** The index of the last entry that was read. */
   readonly upTo: number;
-  /** Of all entries and outcomes as the node shows them. */
+  /** A hash of all entries and outcomes that the node returned. */
   readonly digest: string;
-  /** Of entries, by their keys, in the order of the log; without those that are no answer. */
+  /** The indices of the entries with each idempotency key, without replays and backpressure refusals. */
   readonly indices: ReadonlyMap<string, readonly number[]>;
   termAt(index: number): number | undefined;
 }
 
 /**
- * `last`: where all are to be read to, because entries that time asks for are still written; unless said, the
- * end. @throws where the node does not show its whole log
+ * Reads a node's log up to `last`, and throws if it is incomplete. Pass the same `last` for all nodes, because timers keep
+ * appending entries.
  */
 export async function readLog(node: NodeProcess, last = Infinity): Promise<ReadLog> {
   const indices = new Map<string, number[]>();
@@ -79,12 +77,12 @@ export async function readLog(node: NodeProcess, last = Infinity): Promise<ReadL
   };
 }
 
-/** What repeats an answer is none of its own; what there was no room for changed nothing, and may be tried again. */
+/** Replayed entries and backpressure refusals change nothing, so their keys may occur again. */
 function isAnswer({ outcome, refusal }: LogItem): boolean {
   return outcome !== 'replayed' && refusal?.code !== 'backpressure';
 }
 
-/** A node that lost its disk serves before it has fetched what lies below the snapshot it was given. */
+/** Reads a page with retries, because a node that lost its disk serves requests before it has backfilled its log. */
 async function historyOf(node: NodeProcess, after: number): ReturnType<NodeProcess['request']> {
   const deadline = performance.now() + HISTORY_MS_MAX;
   const asked = (): ReturnType<NodeProcess['request']> =>
@@ -97,7 +95,7 @@ async function historyOf(node: NodeProcess, after: number): ReturnType<NodeProce
   return answer;
 }
 
-/** What is wrong; nothing where all is well. */
+/** Returns a description of each violation. */
 export function audit(
   operations: readonly Operation[],
   logs: readonly ReadLog[],
@@ -108,7 +106,7 @@ export function audit(
   return [...wrong, ...differing(logs)];
 }
 
-/** Acknowledged operations may be in all of them, and the rest differ. */
+/** Compares entire logs, which can differ even if each holds all acknowledged operations. */
 function differing([first, ...others]: readonly ReadLog[]): readonly string[] {
   return others
     .filter(({ upTo, digest }) => upTo === first?.upTo && digest !== first.digest)
@@ -127,25 +125,25 @@ function wrongIn(operations: readonly Operation[], log: ReadLog): readonly strin
     return index !== undefined && entry !== undefined && index !== entry;
   });
   return [
-    ...told('applied more than once', repeated),
-    ...told('acknowledged, and not in the log', lost),
-    ...told('acknowledged at another index than it stands in the log', elsewhere),
+    ...describeViolations('applied more than once', repeated),
+    ...describeViolations('acknowledged, and not in the log', lost),
+    ...describeViolations('acknowledged at another index than it stands in the log', elsewhere),
   ];
 }
 
-function told(what: string, those: readonly unknown[]): readonly string[] {
+function describeViolations(what: string, those: readonly unknown[]): readonly string[] {
   if (those.length === 0) return [];
-  const some = those.slice(0, TOLD_MAX).map((one) => `  ${JSON.stringify(one)}`);
+  const some = those.slice(0, PRINTED_MAX).map((one) => `  ${JSON.stringify(one)}`);
   return [[`${those.length} ${what}:`, ...some].join('\n')];
 }
 
 export interface Failover {
   readonly term: number;
-  /** From the last answer of an earlier term to the first of this one, as clients saw it. */
+  /** The time from the last response of the previous term to the first of this term, as seen by clients. */
   readonly milliseconds: number;
 }
 
-/** Terms in which something was answered, each with how long clients had waited for it. */
+/** Returns the gap in responses at each change of term. */
 export function failovers(operations: readonly Operation[], log: ReadLog): readonly Failover[] {
   const spans = new Map<number, { first: number; last: number }>();
   for (const operation of operations) {

@@ -15,7 +15,7 @@ import { join, resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { figure, plainTable } from '../table.ts';
 import { faultsIn } from './faults.ts';
-import { judgeAgain } from './judging.ts';
+import { checkSavedHistories } from './judging.ts';
 import { type NetworkName, NETWORKS } from '../../test/support/faulty-cluster/network.ts';
 import { progressOn } from './progress.ts';
 import { campaign, type CampaignResult } from './run.ts';
@@ -38,7 +38,7 @@ interface Options {
 function positive(text: string): number {
   const value = Number(text);
   if (Number.isFinite(value) && value > 0) return value;
-  throw new InvalidArgumentError('a positive number is wanted');
+  throw new InvalidArgumentError('Expected a positive number.');
 }
 
 /** Validates `--faults`. `fill` needs an in-memory disk, so it is unavailable with `--directory`. */
@@ -59,30 +59,30 @@ async function directoryFor({ directory, dir, seed }: Options): Promise<string> 
 
 const command = new Command('campaign')
   .description('Runs a real cluster under faults and judges it by what its clients saw.')
-  .option('--nodes <n>', 'voters, from 3 on', positive, 3)
+  .option('--nodes <n>', 'the number of voters, at least 3', positive, 3)
   .addOption(
-    new Option('--network <kind>', 'what nodes stand in; namespaces need root')
+    new Option('--network <kind>', 'the network between the nodes; namespaces need root')
       .choices(NETWORKS)
       .default('proxy'),
   )
-  .option('--seed <n>', 'of the plan and of what clients want', Number, 1)
-  .option('--minutes <m>', 'how long there is trouble', positive, 2)
+  .option('--seed <n>', 'the seed for faults and client operations', Number, 1)
+  .option('--minutes <m>', 'how long faults are injected', positive, 2)
   .option('--clients <n>', 'clients, one operation at a time each', positive, 24)
-  .option('--pace <ms>', 'what a client rests between two operations', Number, 0)
+  .option('--pace <ms>', 'the pause of a client between two operations', Number, 0)
   .option('--faults <list>', 'all, or some of them, such as kill,isolate', 'all')
-  .option('--keep', 'keep the folder even if all is well')
-  .option('--dir <path>', 'where everything is kept in folders of their own', tmpdir())
+  .option('--keep', 'keep the folder even if all checks pass')
+  .option('--dir <path>', 'the parent of the directory that each run creates', tmpdir())
   .option(
     '--directory <path>',
-    'this very directory, which is kept; where a campaign was before, this one goes on with its cluster',
+    'use and keep this directory; reuses the cluster of an earlier run in it',
   )
-  .option('--judge <path>', 'only judge the histories kept there, once more')
+  .option('--judge <path>', 'only check the histories saved in this directory')
   .option(
     '--program <path>',
     'the built quorate',
     resolve(import.meta.dirname, '../../dist/cli/main.js'),
   )
-  .showHelpAfterError('(--help shows what there is)')
+  .showHelpAfterError('(--help lists the options)')
   .parse();
 const options = command.opts<Options>();
 if (options.judge !== undefined) process.exit(await judge(options.judge));
@@ -117,7 +117,9 @@ process.exit(result.breaches.length > 0 ? 1 : 0);
 
 /** Checks the saved histories, and returns the exit code. */
 async function judge(path: string): Promise<number> {
-  const judgements = await judgeAgain(path).catch((error: Error) => command.error(error.message));
+  const judgements = await checkSavedHistories(path).catch((error: Error) =>
+    command.error(error.message),
+  );
   for (const { operations, verdict, breaches } of judgements) {
     console.log(`${figure(operations)} operations: ${verdict}`);
     for (const breach of breaches) if (breach !== verdict) console.log(`\n${breach}`);
@@ -141,7 +143,7 @@ function tableOf({
   const rows = [
     ['operations that may have had an effect', figure(operations)],
     ['answered', figure(tally.answered)],
-    ['nobody heard (open)', figure(tally.open)],
+    ['no response (open)', figure(tally.open)],
     ...[...tally.nothing].map(([code, count]) => [`nothing happened: ${code}`, figure(count)]),
     ['entries in the log', figure(entries)],
     ['faults', figure(reports.length)],
@@ -149,9 +151,9 @@ function tableOf({
       .sort(([one], [other]) => (one < other ? -1 : 1))
       .map(([kind, count]) => [`  ${kind}`, figure(count)]),
     ['failovers seen by clients', figure(times.length)],
-    ['  half within', at(0.5)],
-    ['  nine of ten within', at(0.9)],
-    ['  all within', at(1)],
+    ['  median', at(0.5)],
+    ['  90th percentile', at(0.9)],
+    ['  longest', at(1)],
   ];
   const table = plainTable({
     columns: [

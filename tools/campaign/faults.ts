@@ -1,20 +1,19 @@
 /**
- * What a campaign does to a cluster beyond its processes, ways and disks: the operator's hand, and the worst
- * an operator can meet.
+ * The faults that a campaign adds to the basic process and network faults.
  *
  * | name | reach | |
  * |---|---|---|
- * | bridge | node | the others are two halves that do not hear each other; both hear this one |
- * | fill | node | its disk is full; if it ends of that, it is started again when there is room |
- * | lose | node | killed, and its disk is another one when it comes back; not where only two vote |
- * | transfer | cluster | leadership is to go to some voter, or to the one that is furthest |
- * | demote | node | it only follows for a while, then votes again |
- * | remove | node | it takes no part any more; later it joins with an empty disk |
- * | unplug | node | in namespaces: its cable hangs in the air, and it cannot tell |
- * | down | node | in namespaces: its cable is dead, and it can |
+ * | bridge | node | the others split into two halves that reach only this node and their own half |
+ * | fill | node | its disk is full; if it exits, it restarts once there is room |
+ * | lose | node | it is killed, and loses its disk if there are more than two voters |
+ * | transfer | cluster | leadership moves to a random voter, or to the most up-to-date one |
+ * | demote | node | it is a learner for a while, then votes again |
+ * | remove | node | it leaves the cluster; later it joins with an empty disk |
+ * | unplug | node | in namespaces: its link stays up but drops all packets |
+ * | down | node | in namespaces: its link goes down |
  *
- * `demote`, `remove` and `lose` are for one node at a time, until it votes and holds the whole log again: who loses a
- * disk while few vote loses the cluster, and no service could help it.
+ * `demote`, `remove` and `lose` affect one node at a time, until it votes and has the entire log again. Overlapping them
+ * could destroy a quorum, which no service survives.
  */
 import { until } from '../../test/support/condition.ts';
 import type { SmallDisk } from '../../test/support/faults/disk.ts';
@@ -36,12 +35,12 @@ import type {
 } from '../../test/support/processes/cluster-processes.ts';
 import type { Testbed } from '../../test/support/faulty-cluster/testbed.ts';
 
-/** Room for what a node writes while it notices. */
+/** The space that `fill` leaves free. */
 const LEFT_BYTES = 64 * 1024;
-/** A change of members is tried for so long at its beginning, and at its end. */
+/** How long to retry a membership change at the start of a fault, and at its end. */
 const CHANGE_MS_MAX = 4_000;
 const RETURN_MS_MAX = 180_000;
-/** What the service says of a change that is not made, or not yet, for good reasons. */
+/** The statuses with which a change may legitimately be refused or time out. */
 const REFUSALS: readonly number[] = [409, 503, 504];
 
 export const CAMPAIGN_FAULTS: readonly FaultKind[] = [
@@ -55,7 +54,7 @@ export const CAMPAIGN_FAULTS: readonly FaultKind[] = [
   { name: 'remove', reach: 'node', weight: 0.7 },
 ];
 
-/** All there are in a network of this kind. */
+/** Returns the faults that this kind of network supports. */
 export function faultsIn(network: NetworkName): readonly FaultKind[] {
   return network === 'namespaces' ? [...CAMPAIGN_FAULTS, ...CABLE_FAULTS] : CAMPAIGN_FAULTS;
 }
@@ -88,18 +87,18 @@ export function campaignFaults(
     fill: async (id = '') => {
       const node = cluster.node(id);
       node.isExitExpected = true;
-      // The node writes on meanwhile: what was free may not be any more.
+      // Retry, because the node's own writes change the free space.
       await until(`${id} has a full disk`, () => tryFill(disks.get(id)!));
       return async () => {
         await disks.get(id)!.empty();
-        // It may still be about to end: what counts is that it serves.
+        // The node may still exit, so restart it as needed until it is ready.
         await until(`${id} serves again`, () => served(cluster, id), RETURN_MS_MAX);
         node.isExitExpected = false;
       };
     },
     lose: voters.oneAtATime(async (id) => {
       const node = cluster.node(id);
-      const mayLose = await voters.areMany();
+      const mayLose = await voters.canLoseDisk();
       await node.kill();
       if (mayLose) await cluster.empty(id);
       return async () => {
@@ -111,16 +110,16 @@ export function campaignFaults(
       const asked = pick(random, cluster.nodes);
       const to = pick(random, [...ids, undefined]);
       const answer = await asked.request('/v1/raft/transfer?timeout=2s', 'POST', { to });
-      refuse(answer);
+      assertExpectedStatus(answer);
       return () => undefined;
     },
     demote: voters.oneAtATime(async (id) => {
       await voters.without(id, true);
-      return () => voters.backWith(id);
+      return () => voters.restore(id);
     }),
     remove: voters.oneAtATime(async (id) => {
       await voters.without(id, false);
-      return () => voters.backWith(id);
+      return () => voters.restore(id);
     }),
   };
 }
@@ -142,13 +141,13 @@ async function served(cluster: ClusterProcesses, id: string): Promise<boolean> {
   return answer?.status === 200;
 }
 
-/** @throws when it is an answer nobody promised */
-function refuse(answer: NodeResponse | undefined): void {
+/** Throws if the response has an unexpected status. */
+function assertExpectedStatus(answer: NodeResponse | undefined): void {
   if (answer === undefined || answer.status === 200 || REFUSALS.includes(answer.status)) return;
   throw new Error(`answered ${answer.status}: ${JSON.stringify(answer.body)}`);
 }
 
-/** Who votes, and what is done to that. */
+/** Changes the voters of the cluster. */
 export class Voters {
   readonly #cluster: ClusterProcesses;
   #turn: Promise<void> = Promise.resolve();
@@ -157,7 +156,7 @@ export class Voters {
     this.#cluster = cluster;
   }
 
-  /** One such fault begins when the one before it is over. */
+  /** Wraps a fault so that it starts only after the previous wrapped fault has ended. */
   oneAtATime(begin: (id: string) => Promise<Heal>): Begin {
     return async (id = '') => {
       const before = this.#turn;
@@ -174,13 +173,13 @@ export class Voters {
     };
   }
 
-  /** Whether the disk of one may be lost, as far as anybody knows. */
-  async areMany(): Promise<boolean> {
+  /** Returns whether the leader reports enough voters to survive the loss of one disk. */
+  async canLoseDisk(): Promise<boolean> {
     const leading = await this.#leading();
     return leading !== undefined && leading.voters.length > 2;
   }
 
-  /** Tried for a while only: it may vote on, or be told later. */
+  /** Tries to demote or remove a voter. After a timeout the change may or may not take effect. */
   async without(id: string, isLearner: boolean): Promise<void> {
     const change = ({ voters, learners }: NodeReport): object => ({
       voters: voters.filter((voter) => voter !== id),
@@ -191,8 +190,8 @@ export class Voters {
     );
   }
 
-  /** Resolves when it votes again: who takes no part at all has to come with an empty disk. */
-  async backWith(id: string): Promise<void> {
+  /** Makes the node a voter again. A removed node must rejoin with an empty disk. */
+  async restore(id: string): Promise<void> {
     const leading = await until('somebody leads', () => this.#leading(), RETURN_MS_MAX);
     if ([...leading.voters, ...leading.learners].includes(id)) {
       const change = ({ voters, learners }: NodeReport): object => ({
@@ -209,7 +208,7 @@ export class Voters {
     await this.untilVotes(id);
   }
 
-  /** It asks to join by itself. As long as it copies the log, others may be the only ones that hold it. */
+  /** Waits until the node votes and has backfilled its entire log. */
   async untilVotes(id: string): Promise<void> {
     await until(
       `${id} votes`,
@@ -223,7 +222,7 @@ export class Voters {
     );
   }
 
-  /** As the newest leader sees it. */
+  /** Returns the status of the leader with the highest term. */
   async #leading(): Promise<NodeReport | undefined> {
     const seen = (await this.#cluster.reports()).filter(({ role }) => role === 'leader');
     return seen.toSorted((one, other) => other.term - one.term)[0];
@@ -241,7 +240,7 @@ export class Voters {
         if (now === undefined || !isFit(now)) return false;
         const node = this.#cluster.node(now.id);
         const answer = await node.request('/v1/voters?timeout=2s', 'PUT', change(now));
-        refuse(answer);
+        assertExpectedStatus(answer);
         return answer?.status === 200;
       },
       milliseconds,

@@ -15,7 +15,7 @@ export interface Judgement {
   readonly breaches: readonly string[];
 }
 
-export function judged(operations: readonly Operation[]): Judgement {
+export function checkHistory(operations: readonly Operation[]): Judgement {
   const breaches: string[] = [];
   const found = check(operations, modelOf);
   const verdict = tellVerdict(found);
@@ -27,10 +27,10 @@ export function judged(operations: readonly Operation[]): Judgement {
 }
 
 /** Checks each saved history separately, because campaigns share no objects. Throws if there is no history. */
-export async function judgeAgain(directory: string): Promise<readonly Judgement[]> {
+export async function checkSavedHistories(directory: string): Promise<readonly Judgement[]> {
   const { histories } = await CampaignDirectory.open(directory);
   if (histories.length === 0) throw new Error(`there is no history in ${directory}`);
   const judgements: Judgement[] = [];
-  for (const path of histories) judgements.push(judged(await readHistory(path)));
+  for (const path of histories) judgements.push(checkHistory(await readHistory(path)));
   return judgements;
 }

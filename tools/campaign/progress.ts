@@ -35,7 +35,7 @@ class Bar implements Progress {
 
   constructor(milliseconds: number) {
     this.#milliseconds = milliseconds;
-    this.#bar.start(milliseconds, 0, { phase: 'founding', answered: '–', open: '–', faults: 0 });
+    this.#bar.start(milliseconds, 0, { phase: 'starting', answered: '–', open: '–', faults: 0 });
   }
 
   update(phase: string, tally: Readonly<Tally> | undefined): void {

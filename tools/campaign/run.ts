@@ -1,11 +1,8 @@
 /**
- * One campaign: a real cluster, clients that write down what they hear, faults, and then the questions:
+ * Runs one campaign: starts a cluster, runs clients under faults, and heals the cluster. Then checks that the nodes agree,
+ * that their logs hold all acknowledged operations, and that the history is linearizable.
  *
- * ```
- *  found ─▶ clients and faults ─▶ heal ─▶ all hold the same? ─▶ the log as clients were told? ─▶ linearizable?
- * ```
- *
- * Whatever is not as promised is a breach; that a question could not be answered is one, too.
+ * A check that fails or cannot be completed is reported as a breach.
  */
 import { setMaxListeners } from 'node:events';
 import { appendFileSync } from 'node:fs';
@@ -19,12 +16,12 @@ import {
 } from '../../test/support/linearizability/history.ts';
 import { seeded } from '../../test/support/random.ts';
 import { audit, type Failover, failovers, type ReadLog, readLog } from './audit.ts';
-import { Crowd } from './crowd.ts';
+import { ClientPool } from './client-pool.ts';
 import { CampaignDirectory } from '../../test/support/faulty-cluster/directory.ts';
 import { campaignFaults, faultsIn, Voters } from './faults.ts';
-import { judged } from './judging.ts';
+import { checkHistory } from './judging.ts';
 import type { NetworkName } from '../../test/support/faulty-cluster/network.ts';
-import { noticed } from './noticed.ts';
+import { observeFaults } from './fault-listener.ts';
 import { Series } from './series.ts';
 import type {
   ClusterProcesses,
@@ -36,14 +33,14 @@ import {
   type Testbed,
 } from '../../test/support/faulty-cluster/testbed.ts';
 
-/** Long enough that most grants end by a word, short enough that some end by time. */
+/** Long enough that most leases are released, and short enough that some expire. */
 const LEASE_MS = 4_000;
 const OBJECTS_PER_CLIENT = 3;
-/** A node that is in trouble is asked once in so many times: most clients have learned. */
-const WELL_WEIGHT = 24;
-/** For clients of a machine that does other things, too. */
+/** A healthy node gets this many times the requests of an unresponsive one. */
+const HEALTHY_WEIGHT = 24;
+/** How long to wait for the required number of responses on a busy machine. */
 const ANSWERS_MS_MAX = 300_000;
-/** Faults after whose beginning most of what is asked at the node waits in vain. */
+/** The faults that make a node unresponsive. */
 const SILENCING: ReadonlySet<string> = new Set([
   'freeze',
   'isolate',
@@ -60,17 +57,17 @@ export interface CampaignOptions {
   readonly seed: number;
   readonly milliseconds: number;
   readonly clients: number;
-  /** What a client rests between two operations: keys of all are remembered for ten minutes, and may be so many. */
+  /** A client's pause between operations, in ms. It helps to stay below the limit on remembered idempotency keys. */
   readonly pace?: number;
   /** Names of faults. */
   readonly faults: readonly string[];
-  /** Exists, and is empty, or a campaign was here: then this one goes on with its cluster. */
+  /** An existing directory. If it holds an earlier campaign, that cluster is reused. */
   readonly directory: string;
   /** The built `quorate`. */
   readonly program: string;
-  /** Between the beginnings of two faults, least and most. */
+  /** The minimum and maximum time between the starts of two faults. */
   readonly gapMs?: readonly [number, number];
-  /** Every fault of the plan comes to its end, and so many questions to an answer, however long that takes. */
+  /** If set, the campaign runs all planned faults and waits for this many responses, even beyond its planned length. */
   readonly answers?: number;
   readonly onProgress?: (phase: string, tally: Readonly<Tally> | undefined) => void;
   readonly onFault?: (report: FaultReport) => void;
@@ -83,7 +80,7 @@ export interface CampaignResult {
   readonly failovers: readonly Failover[];
   readonly entries: number;
   readonly verdict: string;
-  /** None: all is as promised. */
+  /** The violations found. Empty if all checks passed. */
   readonly breaches: readonly string[];
 }
 
@@ -91,7 +88,7 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const { onProgress = () => undefined } = options;
   const breaches: string[] = [];
   const place = await CampaignDirectory.open(options.directory);
-  onProgress(place.foundation === undefined ? 'founding' : 'coming back', undefined);
+  onProgress(place.foundation === undefined ? 'starting' : 'restarting', undefined);
   const testbed = await startTestbed({
     nodes: options.nodes,
     network: options.network,
@@ -103,9 +100,9 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   const { cluster, disks } = testbed;
   let isStopped = false;
   try {
-    // Who was interrupted may have left anything.
+    // An interrupted campaign may have left faults in effect.
     await (place.foundation === undefined ? cluster.healthy() : heal(testbed));
-    const { reports, tally } = await trouble(testbed, options, place, breaches);
+    const { reports, tally } = await runWithFaults(testbed, options, place, breaches);
     onProgress('healing', tally);
     const agreed = await attempt(breaches, () => heal(testbed));
     onProgress('reading the logs', tally);
@@ -114,9 +111,9 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
     const [log] = logs;
     isStopped = true;
     breaches.push(...(await stopTestbed(testbed)));
-    breaches.push(...audit(await everything(place, operations), logs));
-    onProgress('looking for an order', tally);
-    const { verdict, breaches: found } = judged(operations);
+    breaches.push(...audit(await withEarlierOperations(place, operations), logs));
+    onProgress('checking linearizability', tally);
+    const { verdict, breaches: found } = checkHistory(operations);
     breaches.push(...found);
     return {
       operations: operations.length,
@@ -135,8 +132,8 @@ export async function campaign(options: CampaignOptions): Promise<CampaignResult
   }
 }
 
-/** Together with what clients of earlier campaigns in this place were told. */
-async function everything(
+/** Prepends the operations of earlier campaigns in this directory. */
+async function withEarlierOperations(
   place: CampaignDirectory,
   operations: readonly Operation[],
 ): Promise<readonly Operation[]> {
@@ -145,8 +142,8 @@ async function everything(
   return [...earlier, ...operations];
 }
 
-/** Clients and faults at the same time. */
-async function trouble(
+/** Runs the clients while the planned faults are injected. */
+async function runWithFaults(
   testbed: Testbed,
   options: CampaignOptions,
   place: CampaignDirectory,
@@ -155,7 +152,7 @@ async function trouble(
   const { seed, onProgress = () => undefined, onFault = () => undefined } = options;
   const { cluster } = testbed;
   const silent = new Set<string>();
-  const clients = new Crowd(
+  const clients = new ClientPool(
     {
       seed,
       clients: options.clients,
@@ -167,9 +164,9 @@ async function trouble(
     },
     () => urlsOf(cluster, silent),
   );
-  const shown = setInterval(() => onProgress('trouble', clients.tally), 250);
+  const shown = setInterval(() => onProgress('injecting faults', clients.tally), 250);
   const underWay = new Set<string>();
-  const faults = noticed(campaignFaults(testbed, seeded(seed + 1)), (name, nodes) => {
+  const faults = observeFaults(campaignFaults(testbed, seeded(seed + 1)), (name, nodes) => {
     const told = [name, ...nodes].join(' ');
     const silenced = SILENCING.has(name) ? nodes : [];
     for (const node of silenced) silent.add(node);
@@ -205,24 +202,27 @@ async function trouble(
       failure === undefined ? [] : [`${kind} of ${nodes.join(', ')}: ${failure}`],
     ),
   );
-  await attempt(breaches, () => answered(clients, options));
+  await attempt(breaches, () => waitForResponses(clients, options));
   clearInterval(shown);
-  onProgress('the last answers', clients.tally);
+  onProgress('stopping the clients', clients.tally);
   await attempt(breaches, () => clients.stop());
   await attempt(breaches, () => series.stop());
   return { reports, tally: clients.tally };
 }
 
-/** Faults that took longer than planned push others back: those are left out, unless there is time. */
+/** Cancels the faults that are delayed beyond the planned length, unless `answers` is set. */
 function limitOf({ milliseconds, answers }: CampaignOptions): { readonly signal?: AbortSignal } {
   if (answers !== undefined) return {};
   const signal = AbortSignal.timeout(milliseconds);
-  // Every fault of the plan listens.
+  // Every planned fault adds a listener.
   setMaxListeners(0, signal);
   return { signal };
 }
 
-async function answered(clients: Crowd, { answers = 0 }: CampaignOptions): Promise<void> {
+async function waitForResponses(
+  clients: ClientPool,
+  { answers = 0 }: CampaignOptions,
+): Promise<void> {
   await until(`${answers} answers`, () => clients.tally.answered >= answers, ANSWERS_MS_MAX);
 }
 
@@ -230,7 +230,7 @@ function urlsOf(cluster: ClusterProcesses, silent: ReadonlySet<string>): readonl
   return cluster.nodes
     .filter(({ isRunning }) => isRunning)
     .flatMap(({ id, url }) =>
-      silent.has(id) ? [url] : Array.from({ length: WELL_WEIGHT }, () => url),
+      silent.has(id) ? [url] : Array.from({ length: HEALTHY_WEIGHT }, () => url),
     );
 }
 
@@ -245,12 +245,12 @@ function planFor(
     kinds: faultsIn(network).filter(({ name }) => faults.includes(name)),
     gapMs,
     lastsMs: [200, 2_500],
-    // One more than a quorum can do without, for a moment.
+    // Enough concurrent faults to lose the quorum briefly.
     troubledMax: Math.ceil(ids.length / 2),
   };
 }
 
-/** Everything that was done is undone, and every node votes. @throws when they do not come together */
+/** Undoes all faults and restores all voters. Throws if the nodes do not converge. */
 async function heal({ cluster, network }: Testbed): Promise<NodeReport> {
   await network.ways.heal();
   for (const node of cluster.nodes) {
@@ -258,7 +258,7 @@ async function heal({ cluster, network }: Testbed): Promise<NodeReport> {
     else await node.start();
   }
   const voters = new Voters(cluster);
-  for (const { id } of cluster.nodes) await voters.backWith(id);
+  for (const { id } of cluster.nodes) await voters.restore(id);
   return cluster.healthy();
 }
 
@@ -274,7 +274,7 @@ async function attempt<Value>(
   }
 }
 
-/** One after another: all of them at once would be a load of its own. */
+/** Reads the logs one at a time, to keep the load low. */
 async function readLogs(
   { nodes }: ClusterProcesses,
   upTo: number | undefined,

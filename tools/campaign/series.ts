@@ -1,21 +1,20 @@
 /**
- * How a campaign went over time: one JSON object per line, every ten seconds, of what each node costs and what
- * was done to it meanwhile.
+ * Writes a line of JSON every ten seconds, with the resource use of each node and the active faults.
  *
  * ```
  *  {"round":1,"seconds":20,"answered":3104,"open":9,"faults":7,"under_way":["isolate node-2"],
  *   "nodes":{"node-1":{"cpu":0.41,"rss_mib":121.4},"node-2":null,…}}
  * ```
  *
- * `cpu` is the share of a core since the line before, or since the process began; a node that does not run
- * is null. Memory that grows and grows is seen here, and nowhere in a verdict.
+ * `cpu` is the share of a core since the previous line. A stopped node is null. Look here for memory leaks, which no check
+ * of the campaign detects.
  */
 import { appendFile } from 'node:fs/promises';
 import { cpuSeconds, memoryOf } from '../../test/support/processes/process-figures.ts';
 
 const LINE_MS = 10_000;
 
-/** A process that may be another one later, or none. */
+/** A node to sample. Its pid changes when it restarts. */
 export interface Measured {
   readonly id: string;
   readonly pid: number;
@@ -26,7 +25,7 @@ export interface SeriesOptions {
   readonly file: string;
   readonly round: number;
   readonly nodes: readonly Measured[];
-  /** What else is to be in a line. */
+  /** Returns additional fields for each line. */
   readonly told: () => Readonly<Record<string, unknown>>;
   readonly everyMs?: number;
 }
@@ -54,17 +53,17 @@ export class Series {
     this.#timer = setInterval(() => this.#next(), options.everyMs ?? LINE_MS);
   }
 
-  /** Resolves when the last line is written. @throws what kept lines from being written */
+  /** Writes a final line. Throws if any write failed. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     this.#next();
     await this.#writing;
   }
 
-  /** One after another, or shares would be of nothing. */
+  /** Serializes the samples, because each is relative to the previous one. */
   #next(): void {
     this.#writing = this.#writing.then(() => this.#write());
-    // Whoever stops it hears of it.
+    // Prevent an unhandled rejection. `stop` rethrows the error.
     this.#writing.catch(() => undefined);
   }
 
@@ -91,7 +90,7 @@ export class Series {
       const used = before?.pid === pid ? seconds - before.seconds : seconds;
       return { cpu: rounded(used / elapsed, 100), rss_mib: rounded(rss, 10) };
     } catch {
-      // It was killed just now.
+      // The process exited during the sample.
       return null;
     }
   }

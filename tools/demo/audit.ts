@@ -1,6 +1,6 @@
 /**
- * What the disk of a node says when the node is gone, asked with the command anyone would use: the log is replayed
- * as recorded and decided again, verified byte by byte, and every acknowledged command looked up.
+ * Audits the directory of a stopped node with `quorate log`: replays the log with and without `--redecide`, verifies it,
+ * and looks up every acknowledged command.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -45,7 +45,7 @@ async function* linesOf(directory: string, options: readonly string[]): AsyncGen
   const ended = once(child, 'close');
   yield* createInterface({ input: child.stdout });
   const [code] = (await ended) as [number | null];
-  // 1 and 4 say that something was found: what, the output tells.
+  // The codes 1 and 4 indicate findings, which the caller reads from the output.
   if (code !== 0 && code !== 1 && code !== 4)
     throw new Error(`quorate log ${options.join(' ')} ended with ${code}`);
 }
@@ -61,7 +61,7 @@ async function* entriesIn(directory: string): AsyncGenerator<LoggedEntry> {
     yield JSON.parse(line) as LoggedEntry;
 }
 
-/** @param index where the node stood when nothing was under way any more; what follows is its farewell */
+/** @param index the node's last index before shutdown, at which the replays stop */
 export async function audit(directory: string, index: number, ledger: Ledger): Promise<Audit> {
   const until = ['--until', String(Math.max(1, index))];
   return {

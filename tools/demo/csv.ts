@@ -7,7 +7,7 @@ import { CsvError, type Options, parse } from 'csv-parse/sync';
 import { findUndecodableLine, textOf } from '../../src/config/text-file.ts';
 
 /** An invalid trace. The message gives the location and the reason. */
-export class TraceFault extends Error {}
+export class TraceError extends Error {}
 
 const SEPARATORS = [',', ';', '\t', '|'] as const;
 /** The header must be within this many rows of the start. */
@@ -21,14 +21,14 @@ interface Line {
 /** @throws TraceFault where the file lacks one of the columns */
 export async function rowsOf(file: string, columns: readonly string[]): Promise<readonly Row[]> {
   const text = decode(file, await readFile(file).catch(unreadable));
-  if (text.trim() === '') throw new TraceFault(`${file}:1: the file is empty; export it again`);
+  if (text.trim() === '') throw new TraceError(`${file}:1: the file is empty; export it again`);
   const [header, ...lines] = readFromHeader(file, text, columns);
   if (lines.length === 0)
-    throw new TraceFault(`${file}:${header!.number}: no rows below the header; add at least one`);
+    throw new TraceError(`${file}:${header!.number}: no rows below the header; add at least one`);
   const names = header!.cells.map(nameOf);
   const twice = columns.find((column) => names.indexOf(column) !== names.lastIndexOf(column));
   if (twice !== undefined)
-    throw new TraceFault(
+    throw new TraceError(
       `${file}:${header!.number}: two columns are called ${twice}; remove one of them`,
     );
   // A trailing separator is allowed if every row has it. Otherwise an extra cell suggests an unquoted `96,000`.
@@ -37,10 +37,10 @@ export async function rowsOf(file: string, columns: readonly string[]): Promise<
     const place = `${file}:${number}`;
     const counts = `${cells.length} cells, but the header has ${names.length}`;
     if (cells.length <= Math.max(...columns.map((column) => names.indexOf(column))))
-      throw new TraceFault(`${place}: ${counts}; complete the row, or remove it`);
+      throw new TraceError(`${place}: ${counts}; complete the row, or remove it`);
     const beyond = cells.slice(names.length);
     if (beyond.length > 0 && (cells.length > width || beyond.some((cell) => cell !== '')))
-      throw new TraceFault(`${place}: ${counts}; remove separators inside numbers and at the end`);
+      throw new TraceError(`${place}: ${counts}; remove separators inside numbers and at the end`);
     return new Row(new Map(names.map((name, at) => [name, cells[at]])), place);
   });
 }
@@ -52,7 +52,7 @@ export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
     const name = row.name(column);
     const other = places.get(name);
     if (other !== undefined)
-      throw new TraceFault(
+      throw new TraceError(
         `${row.place}: "${name}" stands at ${other} already; remove one of them`,
       );
     places.set(name, row.place);
@@ -63,11 +63,11 @@ export function distinct(column: string, rows: readonly Row[]): readonly Row[] {
 function decode(file: string, bytes: Buffer): string {
   const line = findUndecodableLine(bytes);
   if (line === undefined) return textOf(bytes);
-  throw new TraceFault(`${file}:${line}: the text is not UTF-8; save it as "CSV UTF-8"`);
+  throw new TraceError(`${file}:${line}: the text is not UTF-8; save it as "CSV UTF-8"`);
 }
 
 function unreadable(error: Error): never {
-  throw new TraceFault(`the trace cannot be read: ${error.message}; check the path`);
+  throw new TraceError(`the trace cannot be read: ${error.message}; check the path`);
 }
 
 /** Returns the header and the lines after it, using the first separator that yields all columns. */
@@ -90,7 +90,7 @@ function readFromHeader(file: string, text: string, columns: readonly string[]):
     }
   }
   const what = nearest.length === 1 ? 'column' : 'columns';
-  throw new TraceFault(
+  throw new TraceError(
     `${file}:1: no header with the ${what} ${nearest.join(', ')}; the header needs ${columns.join(',')}`,
   );
 }
@@ -114,7 +114,7 @@ function linesOf(file: string, text: string, options: Options): readonly Line[] 
     }));
   } catch (error) {
     if (error instanceof CsvError)
-      throw new TraceFault(
+      throw new TraceError(
         `${file}:${Number(error['lines'])}: ${error.message}; put quotes around whole cells only`,
       );
     throw error;
@@ -159,11 +159,11 @@ export class Row {
   name(column: string): string {
     const value = this.text(column);
     if (value === '')
-      throw new TraceFault(`${this.place}: ${column} is empty; fill it in, or remove the row`);
+      throw new TraceError(`${this.place}: ${column} is empty; fill it in, or remove the row`);
     if (SUMS.test(value))
-      throw new TraceFault(`${this.place}: "${value}" looks like a row of sums; remove it`);
+      throw new TraceError(`${this.place}: "${value}" looks like a row of sums; remove it`);
     if (!NAME.test(value))
-      throw new TraceFault(
+      throw new TraceError(
         `${this.place}: ${column} is ${JSON.stringify(value)}; write up to 128 letters, digits or . _ : -`,
       );
     return value;
@@ -174,11 +174,11 @@ export class Row {
     const text = this.text(column);
     const value = PLAIN.test(text) || isExact(text) ? Number(text) : Number.NaN;
     if (!Number.isSafeInteger(value))
-      throw new TraceFault(
+      throw new TraceError(
         `${this.place}: ${column} is "${text}"; write a whole number, like 12000`,
       );
     if (value > most)
-      throw new TraceFault(`${this.place}: ${column} is ${value}; write at most ${most}`);
+      throw new TraceError(`${this.place}: ${column} is ${value}; write at most ${most}`);
     return value;
   }
 
@@ -186,7 +186,7 @@ export class Row {
     const value = this.text(column);
     const choice = choices.find((candidate) => candidate.toLowerCase() === value.toLowerCase());
     if (choice === undefined)
-      throw new TraceFault(
+      throw new TraceError(
         `${this.place}: ${column} is "${value}"; write one of ${choices.join(', ')}`,
       );
     return choice;

@@ -1,5 +1,5 @@
 /**
- * The demos: real nodes under load, of which the leader is killed, and at the end a report of everything that was promised.
+ * Runs real nodes under load, kills the leader, and reports whether all guarantees held.
  *
  *     npm run demo                                      a cluster trace through the work queue: `trace-run.ts`
  *     npm run demo -- --trace tasks.csv --nodes nodes.csv --seconds 60
@@ -12,15 +12,15 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../src/base/quantities.ts';
 import { schemaParser, integerParser } from '../../src/cli/terminal/arguments.ts';
 import { path } from '../../src/config/values.ts';
-import { DATACENTERS } from './jobs/cast.ts';
+import { DATACENTERS } from './jobs/deployment.ts';
 import { Scenario } from './jobs/scenario.ts';
 import type { Screen } from './screen.ts';
 import { Stage } from './stage.ts';
-import { TraceFault } from './csv.ts';
+import { TraceError } from './csv.ts';
 import { runTrace, type TraceOptions } from './trace-run.ts';
 
 const NODES = 3;
-/** Short enough to be typed again. */
+/** Keeps seeds short enough to retype. */
 const SEED_MAX = 10_000;
 
 interface Options extends TraceOptions {
@@ -37,7 +37,7 @@ function length(text: string): number {
   throw new InvalidArgumentError('write a duration like 60, 90s or 5m.');
 }
 
-/** An option of the demo of jobs, which has none of the other's. */
+/** Creates an option of the jobs demo, which conflicts with the options of the trace demo. */
 function ofJobs(flags: string, description: string, read: (text: string) => number): Option {
   return new Option(flags, description)
     .argParser(read)
@@ -56,7 +56,7 @@ const program = new Command('demo')
     schemaParser(path),
   )
   .option('--nodes <file>', 'machines: CSV, sn,cpu_milli,memory_mib,gpu,model', schemaParser(path))
-  .option('--seconds <s>', 'how long the whole should take', length)
+  .option('--seconds <s>', 'the approximate length of the run', length)
   .addOption(ofJobs('--gates <n>', 'gates that take load tests, 2 to 4', integerParser(2, 4)))
   .addOption(
     ofJobs(
@@ -65,22 +65,28 @@ const program = new Command('demo')
       integerParser(1, DATACENTERS.length),
     ),
   )
-  .addOption(ofJobs('--seed <n>', 'draws who is killed, and when', integerParser(0, SEED_MAX)))
-  .option('--keep', 'keep the data directories and say where they are')
-  .showHelpAfterError('(--help shows what there is)');
+  .addOption(
+    ofJobs(
+      '--seed <n>',
+      'determines which processes are killed, and when',
+      integerParser(0, SEED_MAX),
+    ),
+  )
+  .option('--keep', 'keep the data directories and print their location')
+  .showHelpAfterError('(--help lists the options)');
 
 /** A demo that is ready to run. */
-interface Show {
+interface Demo {
   readonly screen: Screen;
   readonly directory: string;
-  /** The files with what its processes said. */
+  /** The log files of the processes. */
   readonly outputs: readonly string[];
-  /** @returns whether everything held */
+  /** Runs the demo, and returns whether all checks passed. */
   run(): Promise<boolean>;
   close(): Promise<void>;
 }
 
-async function workShow(options: Options): Promise<Show> {
+async function openTraceDemo(options: Options): Promise<Demo> {
   const stage = await Stage.open(options.single === true ? 1 : NODES);
   return {
     screen: stage.screen,
@@ -91,9 +97,9 @@ async function workShow(options: Options): Promise<Show> {
   };
 }
 
-function opened(options: Options): Promise<Show> {
+function openDemo(options: Options): Promise<Demo> {
   const { gates, datacenters, seed } = options;
-  if ([gates, datacenters, seed].every((said) => said === undefined)) return workShow(options);
+  if ([gates, datacenters, seed].every((said) => said === undefined)) return openTraceDemo(options);
   return Scenario.open({ gates: 2, datacenters: 2, seed: randomInt(SEED_MAX), ...options });
 }
 
@@ -109,17 +115,17 @@ function listenForInterruption(): Promise<'interrupted'> {
 }
 
 /** @returns the exit code */
-async function ran(show: Show, interrupted: Promise<'interrupted'>): Promise<number> {
-  const ended = await Promise.race([show.run(), interrupted]);
+async function runDemo(demo: Demo, interrupted: Promise<'interrupted'>): Promise<number> {
+  const ended = await Promise.race([demo.run(), interrupted]);
   if (ended !== 'interrupted') return ended ? EXIT.held : EXIT.failed;
-  show.screen.say('stopped');
+  demo.screen.say('stopped');
   return EXIT.interrupted;
 }
 
-/** Says what went wrong. @returns the exit code */
-function broken({ screen, outputs }: Show, fault: Error): number {
-  screen.say(screen.paint('red', fault.message));
-  if (fault instanceof TraceFault) return EXIT.usage;
+/** Prints the error, and returns the exit code. */
+function reportError({ screen, outputs }: Demo, error: Error): number {
+  screen.say(screen.paint('red', error.message));
+  if (error instanceof TraceError) return EXIT.usage;
   for (const output of outputs) screen.say(`output of a process: ${output}`);
   return EXIT.failed;
 }
@@ -128,12 +134,12 @@ async function main(): Promise<void> {
   program.parse();
   const options = program.opts<Options>();
   const interrupted = listenForInterruption();
-  const show = await opened(options);
-  const code = await ran(show, interrupted).catch((fault: Error) => broken(show, fault));
+  const demo = await openDemo(options);
+  const code = await runDemo(demo, interrupted).catch((error: Error) => reportError(demo, error));
   process.exitCode = code;
-  await show.close();
-  if (options.keep === true || code === EXIT.failed) console.log(`kept: ${show.directory}`);
-  else await rm(show.directory, { recursive: true, force: true });
+  await demo.close();
+  if (options.keep === true || code === EXIT.failed) console.log(`kept: ${demo.directory}`);
+  else await rm(demo.directory, { recursive: true, force: true });
   // An interrupted run may still have requests that wait for their turn.
   if (code === EXIT.interrupted) process.exit();
 }

@@ -1,6 +1,6 @@
 /** Adds the tasks at their arrival times. Tasks that are due together share one command. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Door } from './door.ts';
+import type { CommandSender } from './command-sender.ts';
 import type { Json } from './ledger.ts';
 import { capabilityOf, shareOf, wholeGpusOf } from './fleet.ts';
 import type { Paced } from './pace.ts';
@@ -39,7 +39,7 @@ export function workItemOf(task: Task): Json {
 }
 
 export async function feed(
-  door: Door,
+  sender: CommandSender,
   arriving: readonly Paced[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -49,13 +49,13 @@ export async function feed(
     const elapsed = performance.now() - started;
     const due = arriving.slice(next, next + BATCH_MAX).filter(({ at }) => at <= elapsed);
     next += due.length;
-    if (due.length > 0) await add(door, due);
+    if (due.length > 0) await add(sender, due);
     else await pause(POLL_MS, undefined, { signal });
   }
 }
 
-async function add(door: Door, due: readonly Paced[]): Promise<void> {
+async function add(sender: CommandSender, due: readonly Paced[]): Promise<void> {
   const items = due.map(({ task }) => workItemOf(task));
-  const answer = await door.command({ type: 'add_work_batch', body: { items }, by: 'feeder' });
+  const answer = await sender.command({ type: 'add_work_batch', body: { items }, by: 'feeder' });
   if (answer.isRefused) throw new Error(`add_work_batch: ${JSON.stringify(answer.body)}`);
 }

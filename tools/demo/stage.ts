@@ -1,10 +1,10 @@
-/** Everything of one run that must be stopped again: the nodes, who talks to them, and who counts. */
+/** Owns the nodes, clients and counters of the trace demo. */
 import { setMaxListeners } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Door } from './door.ts';
+import { CommandSender } from './command-sender.ts';
 import { Ledger } from './ledger.ts';
 import { planDemoCluster } from './nodes.ts';
 import { Screen } from './screen.ts';
@@ -14,25 +14,25 @@ import { generateTokens, type Tokens, writeTokens } from '../../test/support/pro
 import type { NodeProcess } from '../../test/support/processes/node-process.ts';
 import type { ClusterProcesses } from '../../test/support/processes/cluster-processes.ts';
 
-/** Polls parked at the nodes. */
+/** The number of concurrent long polls. */
 export const POLLS = 64;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
-/** What the death of the leader came to. */
+/** The measurements of a failover. */
 export interface Kill {
   readonly killed: NodeProcess;
-  /** Undefined where there was nobody else. */
+  /** The next leader. Undefined for a single node. */
   readonly successor: NodeProcess | undefined;
-  /** From the kill to the next command that was answered as applied. */
+  /** The time from the kill until the next command was acknowledged. */
   readonly failoverMs: number;
-  /** From the kill until it was ready again. */
+  /** The time from the kill until the killed node was ready again. */
   readonly outageMs: number;
-  /** Commands that waited for their answer at the kill. */
+  /** The number of pending commands at the time of the kill. */
   readonly inFlight: number;
 }
 
 interface Goal {
-  /** How many tasks have to have ended. */
+  /** The number of ended tasks to wait for. */
   readonly ended: number;
   readonly phase: string;
   readonly deadline: number;
@@ -47,17 +47,17 @@ export class Stage {
   readonly directory: string;
   readonly cluster: ClusterProcesses;
   readonly subscriber: Subscriber;
-  readonly door: Door;
+  readonly sender: CommandSender;
 
   private constructor(directory: string, cluster: ClusterProcesses, tokens: Tokens) {
     this.directory = directory;
     this.cluster = cluster;
-    // Every request and every pause of a thousand workers listens to it.
+    // Every request and timer of the workers adds a listener.
     setMaxListeners(0, this.stopping.signal);
     const { urls } = cluster;
     const { ledger, tally } = this;
     this.subscriber = new Subscriber({ urls, token: tokens.watcher, tally });
-    this.door = new Door({ urls, tokens, ledger, signal: this.stopping.signal });
+    this.sender = new CommandSender({ urls, tokens, ledger, signal: this.stopping.signal });
   }
 
   static async open(size: number): Promise<Stage> {
@@ -76,29 +76,29 @@ export class Stage {
     await this.cluster.stop();
   }
 
-  /** Waits until so many tasks have ended, and shows how it goes. */
+  /** Shows progress until `ended` tasks have ended. Throws after the deadline. */
   async reached({ ended, phase, deadline }: Goal): Promise<void> {
     const { tally, screen, stopping } = this;
     while (tally.ended < ended) {
       if (performance.now() > deadline)
         throw new Error(`${ended - tally.ended} tasks did not end in time (${phase})`);
-      await pause(LOOK_MS, undefined, { signal: stopping.signal });
+      await pause(POLL_MS, undefined, { signal: stopping.signal });
       screen.progress(tally.ended, { entries: tally.entries, phase });
     }
   }
 
-  /** Kills who leads; the others go on, and it comes back on its directory. */
+  /** Kills the leader, waits for a successor in a cluster, and restarts the killed node on its directory. */
   async killLeader(): Promise<Kill> {
-    const { cluster, door, screen } = this;
+    const { cluster, sender, screen } = this;
     const killed = cluster.node(await cluster.leader());
     const { pid } = killed;
-    const { inFlight } = door;
+    const { inFlight } = sender;
     const at = performance.now();
     await killed.kill();
-    const applied = door.appliedAfter(performance.now());
+    const applied = sender.appliedAfter(performance.now());
     screen.say(screen.paint('red', `killed ${killed.id}, which led (SIGKILL, process ${pid})`));
     const successor = cluster.nodes.length > 1 ? await this.#successor(applied, at) : undefined;
-    // Nothing is started any more that nobody would stop.
+    // Start no process after shutdown has begun, because it would be left running.
     this.stopping.signal.throwIfAborted();
     await killed.start();
     const outageMs = performance.now() - at;

@@ -1,4 +1,4 @@
-/** The table at the end: what was done, what was promised, and whether all of it is true. */
+/** The final report of the trace demo: its figures and its checks. */
 import { figure, plainTable, seconds } from '../table.ts';
 import type { Audit, Replayed } from './audit.ts';
 import type { NodeDigest } from './nodes.ts';
@@ -25,7 +25,7 @@ export interface RunFigures {
   readonly refused: number;
   readonly leaders: number;
   readonly killed: string;
-  /** Who led after it; undefined where there was nobody else. */
+  /** The next leader. Undefined for a single node. */
   readonly successor: string | undefined;
   readonly failoverMs: number;
   readonly outageMs: number;
@@ -35,7 +35,7 @@ export interface RunFigures {
   readonly gaps: number;
   readonly repeats: number;
   readonly exitCodes: readonly (number | null)[];
-  /** What the nodes said of themselves before they were stopped. */
+  /** The index and digest of each node before shutdown. */
   readonly standings: readonly NodeDigest[];
 }
 
@@ -52,7 +52,7 @@ function sameRoots(one: Readonly<Record<string, string>>, other: typeof one): bo
   return [...names].every((name) => one[name] === other[name]);
 }
 
-/** Everything that must hold; one that does not fails the demo. */
+/** Returns all checks. The demo fails if any of them does not hold. */
 export function claimsOf(run: RunFigures, audits: readonly Audit[]): readonly Claim[] {
   return [...ofTheWork(run, audits), ...ofTheCluster(run), ...ofTheLog(run, audits)];
 }
@@ -92,7 +92,7 @@ function ofTheWork(run: RunFigures, audits: readonly Audit[]): readonly Claim[] 
   ];
 }
 
-/** What only several nodes can promise. */
+/** Returns the checks that need more than one node. */
 function ofTheCluster(run: RunFigures): readonly Claim[] {
   const { standings, successor } = run;
   if (standings.length === 1) return [];
@@ -162,7 +162,7 @@ function digestsLine(run: RunFigures, audits: readonly Audit[]): string {
   return `${digests.join(' = ')}, at ${figure(run.standings[0]?.index ?? 0)}`;
 }
 
-/** The one digest, or all where they differ. */
+/** Formats the distinct digests in short form. */
 function shortOf(digests: readonly string[]): string {
   return [...new Set(digests.map((digest) => digest.slice(0, SHORT)))].join(' ≠ ');
 }

@@ -1,11 +1,10 @@
 /**
- * A cluster trace through the work queue of three real nodes, of which the leader is killed half-way, and at the end an
- * audit of everything that was promised.
+ * Runs a cluster trace through the work queue of three nodes, kills the leader half-way, and audits the logs.
  *
  * ```
  *  trace ─▶ feeder ─┐           ┌─▶ node-1 ◀─┐            ┌─▶ subscriber (every entry, once; loses its node, goes on
  *                   ├─ client ──┼─▶ node-2 ◀─┼─ one, ws ──┘                at the next)
- *  fleet ─▶ crew ───┘           └─▶ node-3 ◀─┘
+ *  fleet ─▶ pool ───┘           └─▶ node-3 ◀─┘
  *                                   ╳ the one that leads: SIGKILL, again on the same directory
  *                                   ▼ SIGTERM to all
  *                                 audit of each: replay, decide again, verify, look up every acknowledgement
@@ -13,7 +12,7 @@
  */
 import { join } from 'node:path';
 import { type Audit, audit } from './audit.ts';
-import { Crew } from './crew.ts';
+import { WorkerPool } from './worker-pool.ts';
 import { feed } from './feeder.ts';
 import { Fleet } from './fleet.ts';
 import { readSettledDigests, type NodeDigest } from './nodes.ts';
@@ -21,40 +20,40 @@ import { arrivals, runningTimes } from './pace.ts';
 import { shareOfNames } from './share.ts';
 import { type Kill, POLLS, type Stage } from './stage.ts';
 import { claimsOf, type RunFigures, summary } from './summary.ts';
-import { TraceFault } from './csv.ts';
+import { TraceError } from './csv.ts';
 import { QOS, readNodes, readTasks, type Task } from './trace.ts';
 
 const SAMPLE = join(import.meta.dirname, 'sample');
-/** The whole of a real trace takes a minute, the sample a few seconds. */
+/** The default length of the demo. */
 const SECONDS = { sample: 6, trace: 60 };
-/** A tenth of the run, so that what vanished is done again before its end. */
+/** Returns a lease of about a tenth of the run, in seconds, so that abandoned tasks are retried in time. */
 const leaseFor = (durationMs: number): number =>
   Math.min(30, Math.max(2, Math.round(durationMs / 10_000)));
-/** The part of the tasks whose first holder vanishes. */
+/** The fraction of tasks that their first worker abandons. */
 const VANISHING = 0.02;
-/** So many times its length, and so long at least, and the demo gives up and says what is missing. */
-const PATIENCE = 6;
-const PATIENCE_MS_MIN = 180_000;
+/** The demo times out after this multiple of its planned length, but not before the minimum below. */
+const TIMEOUT_FACTOR = 6;
+const TIMEOUT_MS_MIN = 180_000;
 
 export interface TraceOptions {
-  /** Two files, or the bundled sample. */
+  /** The CSV files of tasks and machines. Without them, the bundled sample is used. */
   readonly trace?: string;
   readonly nodes?: string;
   readonly seconds?: number;
 }
 
-/** What is to be run, and how fast. */
+/** The input and the length of a run. */
 interface Play {
   readonly tasks: readonly Task[];
   readonly fleet: Fleet;
-  /** What no machine of the fleet could run. */
+  /** The tasks that fit no machine of the fleet. */
   readonly impossible: readonly Task[];
   readonly durationMs: number;
 }
 
 async function playOf({ trace, nodes, seconds }: TraceOptions): Promise<Play> {
   if ((trace === undefined) !== (nodes === undefined))
-    throw new TraceFault('--trace and --nodes belong together: name both files, or neither');
+    throw new TraceError('--trace and --nodes belong together: name both files, or neither');
   const tasks = await readTasks(trace ?? join(SAMPLE, 'tasks.csv'));
   const fleet = new Fleet(await readNodes(nodes ?? join(SAMPLE, 'nodes.csv')), QOS);
   const impossible = tasks.filter((task) => !fleet.couldRun(task));
@@ -62,13 +61,13 @@ async function playOf({ trace, nodes, seconds }: TraceOptions): Promise<Play> {
   return { tasks, fleet, impossible, durationMs: (seconds ?? usual) * 1000 };
 }
 
-interface Course {
-  readonly crew: Crew;
+interface RunResult {
+  readonly pool: WorkerPool;
   readonly kill: Kill;
   readonly elapsedMs: number;
 }
 
-/** @returns whether everything held */
+/** Runs the demo, and returns whether all checks passed. */
 export async function runTrace(stage: Stage, options: TraceOptions): Promise<boolean> {
   const { screen, cluster, subscriber } = stage;
   const play = await playOf(options);
@@ -90,7 +89,7 @@ export async function runTrace(stage: Stage, options: TraceOptions): Promise<boo
   screen.say(`ready after ${Math.round(startMs)} ms; ${leader.id} leads`);
   const watched = cluster.nodes.find((node) => node !== leader) ?? leader;
   screen.say(`watch it in a browser: ${watched.url}`);
-  // At the one that is to be killed.
+  // Subscribe at the leader, because it will be killed.
   subscriber.start(cluster.nodes.indexOf(leader));
   const course = await runThrough(stage, play);
   screen.end();
@@ -112,14 +111,14 @@ export async function runTrace(stage: Stage, options: TraceOptions): Promise<boo
   return claimsOf(figures, audits).every(({ holds }) => holds);
 }
 
-/** From the first task to the last, with a death in the middle. */
-async function runThrough(stage: Stage, play: Play): Promise<Course> {
+/** Runs all tasks, and kills the leader half-way. */
+async function runThrough(stage: Stage, play: Play): Promise<RunResult> {
   const { tasks, fleet, impossible, durationMs } = play;
-  const { screen, door, subscriber, cluster } = stage;
+  const { screen, sender, subscriber, cluster } = stage;
   const { signal } = stage.stopping;
   const possible = tasks.length - impossible.length;
-  const crew = new Crew({
-    door,
+  const pool = new WorkerPool({
+    sender,
     fleet,
     tasks: new Map(tasks.map((task) => [task.name, task])),
     polls: POLLS,
@@ -130,10 +129,10 @@ async function runThrough(stage: Stage, play: Play): Promise<Course> {
   });
   const started = performance.now();
   screen.begin(tasks.length);
-  const feeding = feed(door, arrivals(tasks, durationMs), signal);
-  crew.start();
-  const broken = Promise.race([feeding.then(() => new Promise<never>(() => {})), crew.loops]);
-  const deadline = started + Math.max(PATIENCE_MS_MIN, durationMs * PATIENCE);
+  const feeding = feed(sender, arrivals(tasks, durationMs), signal);
+  pool.start();
+  const broken = Promise.race([feeding.then(() => new Promise<never>(() => {})), pool.loops]);
+  const deadline = started + Math.max(TIMEOUT_MS_MIN, durationMs * TIMEOUT_FACTOR);
   const until = async (ended: number, phase: string): Promise<void> => {
     await Promise.race([stage.reached({ ended: Math.floor(ended), phase, deadline }), broken]);
   };
@@ -148,18 +147,18 @@ async function runThrough(stage: Stage, play: Play): Promise<Course> {
   await feeding;
   await cancelAll(stage, impossible);
   await until(tasks.length, 'cancelled what nobody could run');
-  await crew.leave();
-  return { crew, kill, elapsedMs: performance.now() - started };
+  await pool.leave();
+  return { pool, kill, elapsedMs: performance.now() - started };
 }
 
-interface Ending extends Course {
+interface Ending extends RunResult {
   readonly standings: readonly NodeDigest[];
   readonly exitCodes: readonly (number | null)[];
 }
 
 function figuresOf(stage: Stage, play: Play, ending: Ending): RunFigures {
   const { tally, subscriber, ledger } = stage;
-  const { crew, kill, elapsedMs, standings, exitCodes } = ending;
+  const { pool, kill, elapsedMs, standings, exitCodes } = ending;
   return {
     tasks: play.tasks.length,
     machines: play.fleet.workers.length,
@@ -174,7 +173,7 @@ function figuresOf(stage: Stage, play: Play, ending: Ending): RunFigures {
     impossible: play.impossible.length,
     claims: tally.claims,
     extensions: tally.extensions,
-    vanished: crew.vanished,
+    vanished: pool.vanished,
     expired: tally.expired,
     entries: tally.entries,
     inFlight: kill.inFlight,
@@ -193,10 +192,10 @@ function figuresOf(stage: Stage, play: Play, ending: Ending): RunFigures {
   };
 }
 
-async function cancelAll({ door }: Stage, tasks: readonly Task[]): Promise<void> {
+async function cancelAll({ sender }: Stage, tasks: readonly Task[]): Promise<void> {
   for (const { name } of tasks) {
     const reason = 'no machine of this fleet has what it requires';
-    const { isRefused, body } = await door.command({
+    const { isRefused, body } = await sender.command({
       type: 'cancel_work',
       body: { work_id: name, reason },
       by: 'feeder',

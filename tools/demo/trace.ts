@@ -9,7 +9,7 @@
  * `gpu_milli` is what one GPU gives to the task (1000: all of it), `gpu_spec` the models it accepts,
  * separated by `|` (empty: any). Times are seconds from the start of the trace.
  */
-import { distinct, type Row, rowsOf, TraceFault } from './csv.ts';
+import { distinct, type Row, rowsOf, TraceError } from './csv.ts';
 
 export const QOS = ['LS', 'Guaranteed', 'Burstable', 'BE'] as const;
 export type Qos = (typeof QOS)[number];
@@ -71,9 +71,9 @@ function nodeOf(row: Row): FleetNode {
 function modelOf(row: Row): string {
   const model = row.text('model');
   if (/[^\x20-\x7e]/.test(model))
-    throw new TraceFault(`${row.place}: model is ${JSON.stringify(model)}; write it in ASCII`);
+    throw new TraceError(`${row.place}: model is ${JSON.stringify(model)}; write it in ASCII`);
   if (/^\d{1,2}$/.test(model) || (model === '' && row.integer('gpu') > 0))
-    throw new TraceFault(
+    throw new TraceError(
       `${row.place}: gpu is ${row.text('gpu')}, but model is "${model}"; name the GPU model, and remove sums and separators inside numbers`,
     );
   return model;

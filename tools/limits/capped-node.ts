@@ -19,9 +19,9 @@ const GROUPS_AT_ONCE = 50;
 export type Command = readonly [type: string, data: object];
 
 export interface Filling {
-  /** The commands of one step. */
+  /** Returns the commands of step `n`. */
   readonly step: (n: number) => readonly Command[];
-  /** Left out: until the node refuses. */
+  /** By default, steps continue until the node refuses a command. */
   readonly steps?: number;
   readonly group?: string;
   readonly hasKeys?: boolean;
@@ -54,7 +54,7 @@ export class CappedNode {
     return new CappedNode(await startNode(options));
   }
 
-  /** On a directory of the last release: rules version 1 stays in force. */
+  /** Starts on a directory of an older release, so that rules version 1 stays in force. */
   static async startUpgraded(): Promise<CappedNode> {
     const directory = join(await temporaryFolder(), 'data');
     const released = await startNode({ directory, program: programIn(await releasedBuild()) });
@@ -106,7 +106,7 @@ export class CappedNode {
     return undefined;
   }
 
-  /** A refused creation is repeated: awake groups give memory back when they rest. */
+  /** Retries refused creations, because memory is freed when idle groups are unloaded. */
   async createGroups(count: number): Promise<void> {
     for (let from = 0; from < count; from += GROUPS_AT_ONCE) {
       const created = times(GROUPS_AT_ONCE, (n) => {
@@ -117,14 +117,14 @@ export class CappedNode {
     }
   }
 
-  /** Until none of so many groups waits to be opened. */
+  /** Waits until the node hosts `count` groups and none is still loading. */
   async untilGroupsWereOpened(count: number): Promise<void> {
     await expect
       .poll(() => this.get('/raft/status'), { interval: 1000, timeout: 240_000 })
       .toMatchObject({ group_counts: { hosted: count, waking: 0 } });
   }
 
-  /** Kills it twice: it starts from its log, then from a snapshot of all it has. Prints its figures. */
+  /** Checks that the node restarts from its log and then from a snapshot, and prints its memory use. */
   async startsAgain(): Promise<void> {
     const state = Math.round((await this.metric('state_bytes')) / MIB);
     const heaps = [await this.#restart()];
@@ -152,7 +152,7 @@ export class CappedNode {
     return heap;
   }
 
-  /** The most that a full collection has left, in MiB. */
+  /** Returns the largest heap size after a full garbage collection, in MiB. */
   #heap(): number {
     const sizes = [...this.#process.output.matchAll(AFTER_COLLECTION)].map(([, size]) =>
       Number(size),

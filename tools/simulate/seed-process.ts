@@ -1,5 +1,5 @@
 /** A process of the pool. It runs each seed that the parent sends, and returns the result. */
-import type { SeedResponse, SeedRequest } from './crew.ts';
+import type { SeedResponse, SeedRequest } from './process-pool.ts';
 import { KINDS } from './options.ts';
 
 let seed = 0;
@@ -12,7 +12,7 @@ process.on('unhandledRejection', (error) => {
 });
 process.on('message', (task: SeedRequest) => {
   ({ seed } = task);
-  void KINDS[task.kind].run(seed, task.wanted).then((ran) => {
-    process.send?.({ seed, ran } satisfies SeedResponse);
+  void KINDS[task.kind].run(seed, task.wanted).then((result) => {
+    process.send?.({ seed, result } satisfies SeedResponse);
   });
 });

@@ -1,4 +1,4 @@
-/** What the nodes of a soak take: one sample a minute, printed and kept. */
+/** Records and prints the progress and the memory use of a soak test. */
 import type { Client } from '../../src/client/client.ts';
 import { memoryOf } from '../../test/support/processes/process-figures.ts';
 import type { ClusterProcesses } from '../../test/support/processes/cluster-processes.ts';
@@ -13,7 +13,7 @@ export interface Sample {
   readonly memory: readonly number[];
   /** Mean resident memory of the workers, MiB. */
   readonly worker: number;
-  /** What a node keeps of items, machines and the rest, MiB. */
+  /** The estimated size of a node's tables, in MiB. */
   readonly rows: number;
 }
 

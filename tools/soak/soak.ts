@@ -1,6 +1,5 @@
 /**
- * A quiet fleet for hours: voters, and workers that claim and complete work. Nothing is killed, so nothing may happen: no
- * machine may be found dead, no other leader may be elected, and memory may not grow.
+ * Runs voters and workers for hours without faults. Fails if a machine is suspected, the leader changes, or memory grows.
  *
  *     npm run soak                                       5 voters and 25 workers for two hours
  *     npm run soak -- --nodes 3 --workers 10 --minutes 5
@@ -21,11 +20,11 @@ import { Samples } from './samples.ts';
 import { Workers } from './workers.ts';
 
 const MINUTE_MS = 60_000;
-/** Items a minute for each worker, who is busy for a good second with each. */
+/** The items added per minute for each worker. An item takes about a second. */
 const ITEMS_A_MINUTE = 5;
 /** A busy machine may take minutes to start thirty processes. */
-const PATIENCE_MS = 600_000;
-const LOOK_MS = 1000;
+const TIMEOUT_MS = 600_000;
+const POLL_MS = 1000;
 
 function count(text: string): number {
   const value = Number(text);
@@ -41,22 +40,22 @@ interface Options {
 }
 
 const program = new Command('soak')
-  .description('Runs a quiet fleet for hours and reports whether anything happened.')
-  .option('--nodes <n>', 'voters', count, 5)
-  .option('--workers <n>', 'workers, each a machine of its own name', count, 25)
-  .option('--minutes <n>', 'how long', count, 120)
-  .addOption(
-    new Option('--mode <mode>', 'how machines are watched')
-      .choices(MEMBERSHIP_MODES)
-      .default('swim'),
+  .description(
+    'Runs a fleet without faults, and checks for false deaths, elections and memory growth.',
   )
-  .showHelpAfterError('(--help shows what there is)');
+  .option('--nodes <n>', 'voters', count, 5)
+  .option('--workers <n>', 'worker processes', count, 25)
+  .option('--minutes <n>', 'the length of the run', count, 120)
+  .addOption(
+    new Option('--mode <mode>', 'the membership mode').choices(MEMBERSHIP_MODES).default('swim'),
+  )
+  .showHelpAfterError('(--help lists the options)');
 
 async function until(what: string, met: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (!(await met())) {
     if (performance.now() > deadline) throw new Error(`not reached in time: ${what}`);
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
 }
 
@@ -65,8 +64,12 @@ async function aliveWorkers(quorate: Client): Promise<number> {
   return items.filter(({ roles }) => roles.includes('worker')).length;
 }
 
-/** Adds work evenly until the time is over, and looks at the fleet once a minute. */
-async function fed(feeder: Client, samples: Samples, { workers, minutes }: Options): Promise<void> {
+/** Adds items at a steady rate until the time is over, and takes a sample every minute. */
+async function feed(
+  feeder: Client,
+  samples: Samples,
+  { workers, minutes }: Options,
+): Promise<void> {
   const every = MINUTE_MS / (workers * ITEMS_A_MINUTE);
   const end = performance.now() + minutes * MINUTE_MS;
   let [added, sampled] = [0, 0];
@@ -79,7 +82,7 @@ async function fed(feeder: Client, samples: Samples, { workers, minutes }: Optio
       await samples.take();
       sampled += 1;
     }
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
 }
 
@@ -105,7 +108,7 @@ async function run(options: Options, directory: string, tokens: Tokens): Promise
     );
     const { last } = await feeder.log.stats();
     const samples = new Samples(cluster, workers, feeder, (line) => screen.say(line));
-    await fed(feeder, samples, options);
+    await feed(feeder, samples, options);
     await until('everything is completed', async () => {
       const { by_status } = await feeder.work.stats();
       return by_status.pending + by_status.claimed + by_status.running === 0;

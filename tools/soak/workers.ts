@@ -1,4 +1,4 @@
-/** Machines of a fleet: each a `quorate worker` with a name of its own, that is busy for a second with each item. */
+/** Runs `quorate worker` processes that take one second for each item. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { PROGRAM } from '../../test/support/processes/quorate-command.ts';
@@ -24,7 +24,7 @@ export class Workers {
     return this.#processes.filter(isRunning).length;
   }
 
-  /** Mean resident memory of those that run, MiB. */
+  /** Returns the mean resident memory of the running workers, in MiB. */
   async memory(): Promise<number> {
     const all = await Promise.all(
       this.#processes.filter(isRunning).map(({ pid }) => memoryOf(pid!)),

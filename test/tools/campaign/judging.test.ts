@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { judgeAgain } from '../../../tools/campaign/judging.ts';
+import { checkSavedHistories } from '../../../tools/campaign/judging.ts';
 import { temporaryDirectory } from '../../support/log/fixtures.ts';
 
 const lines = (token: number): string =>
@@ -31,12 +31,14 @@ test('saved histories are checked separately', async () => {
   const directory = await temporaryDirectory();
   await writeFile(join(directory, 'history.ndjson'), lines(7));
   await writeFile(join(directory, 'history-2.ndjson'), lines(6));
-  const [first, second] = await judgeAgain(directory);
+  const [first, second] = await checkSavedHistories(directory);
   expect(first).toMatchObject({ operations: 3, breaches: [] });
   expect(first?.verdict).toMatch(/linearizable/);
   expect(second?.breaches).toEqual([expect.stringMatching(/^lock\/x: no order/)]);
 });
 
 test('a directory without a history is an error', async () => {
-  await expect(judgeAgain(await temporaryDirectory())).rejects.toThrow('there is no history in');
+  await expect(checkSavedHistories(await temporaryDirectory())).rejects.toThrow(
+    'there is no history in',
+  );
 });

@@ -1,33 +1,32 @@
 /**
- * P11: whether followers that stand still for a second cost the leader its office. At 80 % of the load that
- * the cluster can take, one follower after another is stopped (SIGSTOP) for a second, for minutes; the term
- * may not change.
+ * Checks that stalled followers cause no election. At 80 % of the cluster's maximum load, the followers take turns being
+ * stopped with SIGSTOP for a second. The term must not change.
  */
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { figure } from '../../table.ts';
 import type { Benchmark, Settings } from '../harness/benchmark.ts';
 import { clusterRound } from '../load/cluster-load.ts';
-import { asked, type Cluster, type Member, settled, withCluster } from '../systems/cluster.ts';
+import { fetchText, type Cluster, type Member, settled, withCluster } from '../systems/cluster.ts';
 import type { Orders } from '../load/load.ts';
 import { OthersLoad, quiet } from '../harness/quiet.ts';
 import { quorate, quorateWith } from '../systems/quorate.ts';
 import { series } from '../harness/series.ts';
-import { hear, startLoad } from '../load/under-load.ts';
+import { nextMessage, startLoad } from '../load/under-load.ts';
 
 const SHARE = 0.8;
 const IN_FLIGHT = 256;
 const STALL_MS = 1_000;
-/** From the end of one stall to the next: time to catch up. */
+/** The pause between stalls, in which the follower catches up. */
 const BETWEEN_MS = 2_000;
-/** Each of its commands stands for itself: an election in between refuses some, and the load goes on. */
+/** These commands are independent, so the load can continue if an election refuses some. */
 const WORKLOAD = 'acquire_lock';
 const WARM_UP_MS = 2_000;
 const MINUTE_MS = 60_000;
 
-/** An hour of this would fill a disk. */
+/** Limits retention, because an hour of this load would fill the disk. */
 const found = quorateWith({ LOG_RETENTION: '500000 entries' });
-/** What it takes is found out within seconds, and looked up afterwards: there the whole log is kept. */
+/** The short round that measures maximum throughput. It keeps the entire log, to look up acknowledged commands. */
 const SIDE = {
   found: quorate,
   program: 'stream-load',
@@ -37,90 +36,89 @@ const SIDE = {
   isOurs: true,
 } as const;
 
-/** A follower stands still as a process does whose event loop is taken: its sockets stay open. */
+/** Simulates a blocked event loop: the process stops, but its sockets stay open. */
 async function stall({ pid }: Member): Promise<void> {
   process.kill(pid, 'SIGSTOP');
   await pause(STALL_MS);
   process.kill(pid, 'SIGCONT');
 }
 
-/** Who leads, since which term. */
-interface Office {
+interface Leadership {
   readonly leader: Member;
   readonly term: number;
 }
 
-async function officeOf(cluster: Cluster): Promise<Office> {
+async function leadershipOf(cluster: Cluster): Promise<Leadership> {
   const leader = await settled(cluster);
-  return { leader, term: (await leader.standing())?.term ?? 0 };
+  return { leader, term: (await leader.status())?.term ?? 0 };
 }
 
-/** The same as before, as long as the leader itself says so. */
-async function officeNow(cluster: Cluster, before: Office): Promise<Office> {
-  const said = await before.leader.standing();
+/** Returns the current leader and term. Queries the other nodes only if the previous leader reports a change. */
+async function currentLeadership(cluster: Cluster, before: Leadership): Promise<Leadership> {
+  const said = await before.leader.status();
   const isSame = said?.term === before.term && said.leader === before.leader.id;
-  return isSame ? before : officeOf(cluster);
+  return isSame ? before : leadershipOf(cluster);
 }
 
-/** What a node says of its elections and of its timer. */
-interface Said {
+/** The fields of `/raft/status` that explain an election. */
+interface RaftStatus {
   readonly last_election?: { readonly why: string; readonly term: number };
   readonly ticks?: { readonly max_late_ms: number };
 }
 
-async function saidBy({ url }: Member): Promise<Said> {
-  return JSON.parse((await asked(`${url}/raft/status`)) ?? '{}') as Said;
+async function raftStatusOf({ url }: Member): Promise<RaftStatus> {
+  return JSON.parse((await fetchText(`${url}/raft/status`)) ?? '{}') as RaftStatus;
 }
 
-/** How late its timer ever was, ms: so long, and a heartbeat more, its followers may have missed it. */
+/** Returns the longest delay of a node's Raft tick, in ms. A late tick delays its heartbeats. */
 async function latenessOf(member: Member): Promise<number> {
-  return (await saidBy(member)).ticks?.max_late_ms ?? Number.NaN;
+  return (await raftStatusOf(member)).ticks?.max_late_ms ?? Number.NaN;
 }
 
-/** Why a leader was elected, in its own words; and how late its predecessor was. */
-async function reasonOf({ leader, term }: Office, before: Member): Promise<string> {
-  const { last_election: last } = await saidBy(leader);
+/** Describes the reported cause of an election, and the previous leader's longest tick delay. */
+async function reasonOf({ leader, term }: Leadership, before: Member): Promise<string> {
+  const { last_election: last } = await raftStatusOf(leader);
   const why = last?.term === term ? last.why : 'it does not say why';
   return `${why}; ${before.id} was at most ${await latenessOf(before)} ms late`;
 }
 
 interface Stalling {
   readonly stalls: number;
-  /** Terms that began meanwhile. */
+  /** The number of terms that began during the run. */
   readonly elections: number;
-  /** Where somebody else was found to lead: when, in which term, and why. */
-  readonly told: readonly string[];
-  /** How late the timer of who leads at the end ever was, ms. */
+  /** One line for each observed election, with its time, term and cause. */
+  readonly notes: readonly string[];
+  /** The longest tick delay of the final leader, in ms. */
   readonly lateness: number;
 }
 
-/** Stalls one follower of whoever leads after another. */
+/** Stalls the followers of the current leader in turn. */
 async function stallInTurn(cluster: Cluster, minutes: number): Promise<Stalling> {
-  const first = await officeOf(cluster);
-  const [began, told]: [number, string[]] = [performance.now(), []];
-  let office = first;
+  const first = await leadershipOf(cluster);
+  const [began, notes]: [number, string[]] = [performance.now(), []];
+  let leadership = first;
   let stalls = 0;
   while (performance.now() < began + minutes * MINUTE_MS) {
-    const followers = cluster.members.filter((member) => member !== office.leader);
+    const followers = cluster.members.filter((member) => member !== leadership.leader);
     await stall(followers[stalls % followers.length]!);
     stalls += 1;
     await pause(BETWEEN_MS);
-    const now = await officeNow(cluster, office);
-    if (now.term !== office.term)
-      told.push(
-        `after ${Math.round((performance.now() - began) / 1_000)} s ${now.leader.id} leads term ${now.term}: ${await reasonOf(now, office.leader)}`,
+    const now = await currentLeadership(cluster, leadership);
+    if (now.term !== leadership.term)
+      notes.push(
+        `after ${Math.round((performance.now() - began) / 1_000)} s ${now.leader.id} leads term ${now.term}: ${await reasonOf(now, leadership.leader)}`,
       );
-    office = now;
+    leadership = now;
   }
-  const lateness = await latenessOf(office.leader);
-  return { stalls, elections: office.term - first.term, told, lateness };
+  const lateness = await latenessOf(leadership.leader);
+  return { stalls, elections: leadership.term - first.term, notes, lateness };
 }
 
-async function measured(settings: Settings, rate: number) {
+async function measure(settings: Settings, rate: number) {
   return withCluster(found, settings, async (cluster, directory) => {
     const load = startLoad('stream-load');
     try {
-      await hear(load, 'ready');
+      await nextMessage(load, 'ready');
       await quiet(settings.force);
       const orders: Orders = {
         urls: [(await settled(cluster)).url],
@@ -134,10 +132,10 @@ async function measured(settings: Settings, rate: number) {
         acknowledgements: join(directory, 'acknowledged'),
       };
       load.send(orders);
-      await hear(load, 'measuring');
+      await nextMessage(load, 'measuring');
       const own = [...cluster.members.map(({ pid }) => pid), load.pid!];
       const others = await OthersLoad.start(own);
-      const said = hear(load, 'measured');
+      const said = nextMessage(load, 'measured');
       const stalling = await stallInTurn(cluster, settings.minutes);
       const { done, elapsedMs, latencies } = await said;
       const share = await others.share(own);
@@ -159,7 +157,7 @@ export const elections: Benchmark = {
       settings,
     );
     settings.say(`takes ${figure(Math.round(most))}/s`);
-    const said = await measured(settings, most * SHARE);
+    const said = await measure(settings, most * SHARE);
     return {
       number: elections.number,
       name: elections.name,
@@ -181,7 +179,7 @@ export const elections: Benchmark = {
       ],
       notes: [
         `${settings.minutes} minutes at ${figure(Math.round(most * SHARE))} commands a second; others used ${figure(said.share)} of a core`,
-        ...said.told,
+        ...said.notes,
       ],
       failures,
     };

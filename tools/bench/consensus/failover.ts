@@ -1,8 +1,7 @@
 /**
- * P9 and P10: how long nobody can write when a leader is gone. It is killed, frozen, or asked to hand over,
- * again and again, while clients write to all nodes; what is measured ends with the first acknowledged write
- * that was sent afterwards and that another leader took. At the end every acknowledged write of ours is
- * looked up on each node.
+ * Measures the write outage when a leader is killed, frozen or asked to transfer leadership. The outage ends when a write
+ * sent after the fault is acknowledged in a later term. Afterwards, every write that Quorate acknowledged is looked up on
+ * each node.
  *
  * Each round starts a new cluster, and the rounds share `--times`. The first result of each round is also a figure of its own.
  */
@@ -14,12 +13,12 @@ import { figure } from '../../table.ts';
 import type { Benchmark, Settings } from '../harness/benchmark.ts';
 import {
   type Cluster,
-  type Founding,
+  type ClusterFactory,
   type Member,
   settled,
   withCluster,
 } from '../systems/cluster.ts';
-import { lostInAll } from '../load/cluster-load.ts';
+import { findLostOnAnyNode } from '../load/cluster-load.ts';
 import { etcd, etcdVersion } from '../systems/etcd.ts';
 import type { FailoverOrder, Strike } from '../load/failover-load.ts';
 import type { Orders } from '../load/load.ts';
@@ -27,35 +26,35 @@ import { quiet } from '../harness/quiet.ts';
 import { quorate } from '../systems/quorate.ts';
 import type { Figure, Report } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
-import { hear, startLoad } from '../load/under-load.ts';
+import { nextMessage, startLoad } from '../load/under-load.ts';
 
 /**
- * Writes a second over all nodes: enough to tell milliseconds apart, and few enough that what was missed meanwhile is
- * caught up with. Near what they can take, clients that give up and ask again would be measured instead.
+ * Writes per second to all nodes together. The rate resolves milliseconds, but stays far below saturation, where the
+ * backlog would dominate the result.
  */
 const RATE = 400;
 /** The limit for the first loss of a leader in a new cluster, whose code is not optimized yet. */
 const FIRST_MS_MAX = 1_000;
-/** The cluster has settled, and clients have found it again. */
+/** The pause before each fault, in which the clients reconnect. */
 const CALM_MS = 500;
 const RECOVERED_MS_MAX = 30_000;
 
-interface Struck {
+interface Outages {
   readonly ms: readonly number[];
   readonly gaps: readonly number[];
   readonly acknowledged: number;
   readonly failures: readonly string[];
 }
 
-/** What is done to a leader, and how it is undone. */
-interface Blow {
+/** A fault to inject into the leader, and its repair. */
+interface LeaderFault {
   readonly strike: (leader: Member) => Strike;
   readonly undo: (leader: Member) => Promise<unknown>;
 }
 
 interface Side {
   readonly label: string;
-  readonly found: Founding;
+  readonly found: ClusterFactory;
   readonly workload: string;
   readonly isOurs: boolean;
 }
@@ -64,12 +63,12 @@ interface Trial {
   readonly number: string;
   readonly name: string;
   readonly title: string;
-  readonly blow: Blow;
+  readonly fault: LeaderFault;
   readonly theirs: readonly Side[];
   readonly must: number;
   readonly goal: number;
-  /** Of the 99th percentile. */
-  readonly goalOfMost?: number;
+  /** The goal for the 99th percentile. */
+  readonly p99Goal?: number;
 }
 
 const OURS: Side = {
@@ -85,19 +84,19 @@ const QUICK_ETCD: Side = {
   found: etcd({ heartbeatMs: 50, electionMs: 300 }),
 };
 
-const KILLED: Blow = {
+const KILLED: LeaderFault = {
   strike: ({ pid }) => ({ kind: 'signal', pid, signal: 'SIGKILL' }),
   undo: async (member) => {
-    // The signal came from another process: this one hears of it a little later.
+    // The load process sent the signal, so this process may not have seen the exit yet.
     while (member.isRunning) await pause(1);
     return member.start();
   },
 };
-const FROZEN: Blow = {
+const FROZEN: LeaderFault = {
   strike: ({ pid }) => ({ kind: 'signal', pid, signal: 'SIGSTOP' }),
   undo: async ({ pid }) => process.kill(pid, 'SIGCONT'),
 };
-const HANDED_OVER: Blow = {
+const HANDED_OVER: LeaderFault = {
   strike: ({ url }) => ({ kind: 'ask', url: `${url}/v1/raft/transfer` }),
   undo: async () => undefined,
 };
@@ -110,11 +109,16 @@ function urlsOf({ members }: Cluster): readonly string[] {
   return members.map(({ url }) => url);
 }
 
-function struck(side: Side, blow: Blow, count: number, settings: Settings): Promise<Struck> {
+function measureOutages(
+  side: Side,
+  fault: LeaderFault,
+  count: number,
+  settings: Settings,
+): Promise<Outages> {
   return withCluster(side.found, settings, async (cluster, directory) => {
     const load = startLoad('failover-load');
     try {
-      await hear(load, 'ready');
+      await nextMessage(load, 'ready');
       await quiet(settings.force);
       const orders: Orders = {
         urls: urlsOf(cluster),
@@ -128,17 +132,17 @@ function struck(side: Side, blow: Blow, count: number, settings: Settings): Prom
         acknowledgements: join(directory, 'acknowledged'),
       };
       load.send(orders);
-      await hear(load, 'measured');
+      await nextMessage(load, 'measured');
       const [ms, gaps]: [number[], number[]] = [[], []];
       for (let at = 0; at < count; at++) {
-        const news = await once(cluster, load, blow);
-        ms.push(news.ms);
-        gaps.push(news.gapMs);
+        const message = await measureOutage(cluster, load, fault);
+        ms.push(message.ms);
+        gaps.push(message.gapMs);
       }
-      const ended = hear(load, 'ended');
+      const ended = nextMessage(load, 'ended');
       tell(load, { kind: 'end' });
       const { acknowledged } = await ended;
-      const failures = side.isOurs ? await lostInAll(cluster, orders) : [];
+      const failures = side.isOurs ? await findLostOnAnyNode(cluster, orders) : [];
       return { ms, gaps, acknowledged, failures };
     } finally {
       load.kill('SIGKILL');
@@ -146,20 +150,24 @@ function struck(side: Side, blow: Blow, count: number, settings: Settings): Prom
   });
 }
 
-/** Kills the leader of one cluster of ours `count` times. */
-export function killLeaders(found: Founding, count: number, settings: Settings): Promise<Struck> {
-  return struck({ ...OURS, found }, KILLED, count, settings);
+/** Kills the leader of a Quorate cluster `count` times. */
+export function killLeaders(
+  found: ClusterFactory,
+  count: number,
+  settings: Settings,
+): Promise<Outages> {
+  return measureOutages({ ...OURS, found }, KILLED, count, settings);
 }
 
-async function once(cluster: Cluster, load: ChildProcess, blow: Blow) {
+async function measureOutage(cluster: Cluster, load: ChildProcess, fault: LeaderFault) {
   const leader = await settled(cluster);
   tell(load, { kind: 'urls', urls: urlsOf(cluster) });
   await pause(CALM_MS);
-  const recovered = hear(load, 'recovered');
-  tell(load, { kind: 'strike', strike: blow.strike(leader) });
-  const news = await within('a write is acknowledged', recovered, RECOVERED_MS_MAX);
-  await blow.undo(leader);
-  return news;
+  const recovered = nextMessage(load, 'recovered');
+  tell(load, { kind: 'strike', strike: fault.strike(leader) });
+  const message = await within('a write is acknowledged', recovered, RECOVERED_MS_MAX);
+  await fault.undo(leader);
+  return message;
 }
 
 function quantile(values: readonly number[], share: number): number {
@@ -167,7 +175,7 @@ function quantile(values: readonly number[], share: number): number {
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN;
 }
 
-function firstFigureOf({ label, isOurs }: Pick<Side, 'label' | 'isOurs'>, all: Struck[]): Figure {
+function firstFigureOf({ label, isOurs }: Pick<Side, 'label' | 'isOurs'>, all: Outages[]): Figure {
   const firsts = series(all.flatMap(({ ms }) => ms.slice(0, 1)));
   const first: Figure = { label: `${label}, first in a new cluster`, unit: 'ms', series: firsts };
   return isOurs ? { ...first, must: FIRST_MS_MAX, best: 'low' } : first;
@@ -180,9 +188,9 @@ function strikesOf({ times, rounds }: Settings): readonly number[] {
 }
 
 function figuresOf(
-  { must, goal, goalOfMost }: Trial,
+  { must, goal, p99Goal }: Trial,
   { label, isOurs }: Side,
-  all: Struck[],
+  all: Outages[],
 ): Figure[] {
   const ms = all.flatMap((one) => one.ms);
   const most: Figure = { label: `${label}, p99`, unit: 'ms', series: series([quantile(ms, 0.99)]) };
@@ -190,22 +198,22 @@ function figuresOf(
   const gaps = series(all.flatMap((one) => one.gaps));
   return [
     isOurs ? { ...half, must, goal, best: 'low' } : half,
-    isOurs && goalOfMost !== undefined ? { ...most, goal: goalOfMost, best: 'low' } : most,
+    isOurs && p99Goal !== undefined ? { ...most, goal: p99Goal, best: 'low' } : most,
     firstFigureOf({ label, isOurs }, all),
     { label: `${label}, longest time without an acknowledgement`, unit: 'ms', series: gaps },
   ];
 }
 
 function trial(one: Trial): Benchmark {
-  const { number, name, title, blow } = one;
+  const { number, name, title, fault } = one;
   const run = async (settings: Settings): Promise<Report> => {
     const theirs = one.theirs.filter(({ label }) => label.includes(settings.against ?? ''));
     const sides = [OURS, ...theirs];
     const peers = theirs.length > 0 ? [etcdVersion()] : [];
-    const all = new Map<Side, Struck[]>(sides.map((side) => [side, []]));
+    const all = new Map<Side, Outages[]>(sides.map((side) => [side, []]));
     for (const count of strikesOf(settings))
       for (const side of sides) {
-        const round = await struck(side, blow, count, settings);
+        const round = await measureOutages(side, fault, count, settings);
         all.get(side)?.push(round);
         settings.say(`${side.label}: ${round.ms.map((value) => Math.round(value)).join(', ')} ms`);
       }
@@ -231,17 +239,17 @@ export const FAILOVER: readonly Benchmark[] = [
     number: 'P9',
     name: 'failover',
     title: 'leader killed with SIGKILL → next acknowledged write, against etcd',
-    blow: KILLED,
+    fault: KILLED,
     theirs: [ETCD, QUICK_ETCD],
     must: 300,
     goal: 100,
-    goalOfMost: 300,
+    p99Goal: 300,
   }),
   trial({
     number: 'P10',
     name: 'frozen',
     title: 'leader stopped with SIGSTOP → next acknowledged write',
-    blow: FROZEN,
+    fault: FROZEN,
     theirs: [QUICK_ETCD],
     must: 600,
     goal: 450,
@@ -250,7 +258,7 @@ export const FAILOVER: readonly Benchmark[] = [
     number: 'P10',
     name: 'transfer',
     title: 'leader asked to hand over → next acknowledged write, by another leader',
-    blow: HANDED_OVER,
+    fault: HANDED_OVER,
     theirs: [],
     must: 100,
     goal: 30,

@@ -1,16 +1,16 @@
-/** Nodes in the mode etcd, on three members of etcd. The CPU, memory and fsyncs of ours include those of etcd. */
+/** Measures Quorate with three etcd members as its engine. Its CPU, memory and fsyncs include those of etcd. */
 import { figure } from '../../table.ts';
 import type { Benchmark, Settings } from '../harness/benchmark.ts';
 import type { Report } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
 import { against } from '../load/contest.ts';
-import type { Founding } from '../systems/cluster.ts';
+import type { ClusterFactory } from '../systems/cluster.ts';
 import { etcd, etcdVersion } from '../systems/etcd.ts';
 import { quorateWith } from '../systems/quorate.ts';
 import { GRPC, STREAM } from './against-etcd.ts';
 import { killLeaders } from './failover.ts';
 
-function quorateOnEtcd(nodes: number): Founding {
+function quorateOnEtcd(nodes: number): ClusterFactory {
   return async (directory, settings) => {
     const store = await etcd()(directory, settings);
     const nodeSettings = {

@@ -1,4 +1,4 @@
-/** A fleet of real processes that gossip on loopback: ours, or Serf's. What each member believes is read from its output. */
+/** Runs Quorate or Serf agents that gossip on loopback, and reads each agent's view of the members from its output. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ const WAIT_MS_MAX = 240_000;
 export interface Agent {
   readonly name: string;
   readonly child: ChildProcess;
-  /** By name: whether it takes the other one for alive. */
+  /** Whether this agent considers each other member alive, by name. */
   readonly beliefs: Map<string, boolean>;
 }
 
@@ -29,7 +29,7 @@ export class GossipingFleet {
   spawnedAt = 0;
   /** When the last agent printed its first line. Before that it was loading. */
   loadedAt = 0;
-  /** Those that were reported dead while they ran. */
+  /** The agents that were reported dead while they were running. */
   readonly falselyDead = new Set<string>();
   readonly #children: ChildProcess[] = [];
   #cluster: ClusterProcesses | undefined;
@@ -59,7 +59,7 @@ export class GossipingFleet {
     }
   }
 
-  /** With its profile for a LAN, and encrypted like ours. Five members start first, in the place of the voters. */
+  /** Starts Serf with its LAN profile and encryption. Five members start first, like Quorate's voters. */
   async startSerf(): Promise<void> {
     const ports = await allocatePorts(0, VOTERS + AGENTS);
     const key = randomBytes(32).toString('base64');
@@ -87,7 +87,7 @@ export class GossipingFleet {
     return PAIRS - known.length;
   }
 
-  /** @returns when the agents knew this share of all the other members */
+  /** Resolves with the time at which this share of all pairs is known. */
   known(share: number): Promise<number> {
     return until(() => this.unknownPairs <= (1 - share) * PAIRS);
   }
@@ -98,7 +98,7 @@ export class GossipingFleet {
     return mean(each);
   }
 
-  /** Ends or freezes one agent. @returns seconds until the last of those that knew it reported its death */
+  /** Kills or freezes an agent. Returns the seconds until no other agent considers it alive. */
   async lose(signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> {
     const victim = this.agents.pop()!;
     const began = performance.now();

@@ -24,7 +24,7 @@ async function serviceOf(cluster: Cluster): Promise<Service> {
     environment: { clock: realClock, onTerminate: () => () => undefined },
     usage: async () => {
       const [cpuSeconds, memoryMib] = await Promise.all([cpuOf(cluster), rssOf(cluster)]);
-      const { index = Number.NaN, term = Number.NaN } = { ...(await leader.standing()) };
+      const { index = Number.NaN, term = Number.NaN } = { ...(await leader.status()) };
       return { cpuSeconds, memoryMib, index, term };
     },
     killFirst: () => leader.kill(),

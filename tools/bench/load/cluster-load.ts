@@ -1,7 +1,6 @@
 /**
- * One round against three nodes: found, load from another process, measure, kill -9 the leader while it
- * writes. Of ours, the killed node is started again, all come to hold the same, and everything that was
- * acknowledged is looked up in the log of the one that was killed.
+ * Runs one round against a cluster: starts it, measures it under load, and kills the leader during writes. A killed
+ * Quorate node is restarted, and every acknowledged command is looked up in its log.
  */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
@@ -10,10 +9,10 @@ import { diskFlushes } from '../../../test/support/processes/process-figures.ts'
 import type { Settings } from '../harness/benchmark.ts';
 import {
   allRunning,
-  asked,
+  fetchText,
   type Cluster,
   cpuOf,
-  type Founding,
+  type ClusterFactory,
   fsyncsIn,
   type Member,
   rssOf,
@@ -24,30 +23,33 @@ import {
 import type { Orders } from './load.ts';
 import { OthersLoad, quiet } from '../harness/quiet.ts';
 import { type Counters, type Rates, ratesOf } from './rates.ts';
-import { hear, type LoadProgram, lostJobsOf, lostOf, startLoad } from './under-load.ts';
+import {
+  nextMessage,
+  type LoadProgram,
+  findLostJobs,
+  findLostCommands,
+  startLoad,
+} from './under-load.ts';
 import { jobId, RENEWED } from './workload.ts';
 
-/**
- * A node that has just started runs code that is not compiled yet, and compiles it beside its work: at 5 000 commands a
- * second that takes a seventh of the CPU of the first fifteen seconds. What is measured is a node that has run for a while.
- */
+/** Lets V8 optimize the node first. At 5 000 commands a second, compiling takes a seventh of the CPU for 15 seconds. */
 const WARM_UP_MS = 20_000;
 const AT_ONCE = 50;
 const SAME_MS_MAX = 120_000;
 
-/** One of those that are compared, and how it is loaded. */
+/** A system under test, and the load to put on it. */
 export interface Side {
-  readonly found: Founding;
+  readonly found: ClusterFactory;
   readonly program: LoadProgram;
   readonly workload: string;
   /** Connections to the leader, or to all in turn. */
   readonly connections: number;
   readonly spread: 'leader' | 'all';
-  /** What is read has to be there: how each lock or key is written before. */
+  /** For read workloads, the request that creates each lock or key beforehand. */
   readonly before?: { readonly path: string; readonly body: (number: number) => object };
-  /** Jobs that wait before the load begins: writes them to the leader. */
+  /** Fills the queue before the load starts. */
   readonly jobs?: (leader: Member, count: number, cluster: Cluster) => Promise<void>;
-  /** Whether what it acknowledged can be looked up in its log. */
+  /** True for Quorate, whose log is checked for the acknowledged commands. */
   readonly isOurs: boolean;
   /** Replaces the warm-up of the benchmark for this side. */
   readonly warmUpMs?: number;
@@ -56,7 +58,7 @@ export interface Side {
 export interface Pressure {
   readonly inFlight: number;
   readonly rate: number | null;
-  /** Where less than usual has to do. */
+  /** Overrides the default warm-up. */
   readonly warmUpMs?: number;
 }
 
@@ -85,24 +87,24 @@ export function clusterRound(
   return withCluster(side.found, settings, async (cluster, directory) => {
     const load = startLoad(side.program);
     try {
-      await hear(load, 'ready');
+      await nextMessage(load, 'ready');
       const leader = await settled(cluster);
-      await prepared(side, leader);
+      await createKeys(side, leader);
       await side.jobs?.(leader, settings.jobs, cluster);
       await quiet(settings.force);
-      return await measured({ side, pressure, cluster, directory, settings, load });
+      return await measure({ side, pressure, cluster, directory, settings, load });
     } finally {
       load.kill('SIGKILL');
     }
   });
 }
 
-async function prepared({ before }: Side, leader: Member): Promise<void> {
+async function createKeys({ before }: Side, leader: Member): Promise<void> {
   if (before === undefined) return;
   for (let first = 0; first < RENEWED; first += AT_ONCE) {
     const numbers = Array.from({ length: AT_ONCE }, (_, at) => first + at);
     const answers = await Promise.all(
-      numbers.map((number) => asked(`${leader.url}${before.path}`, before.body(number))),
+      numbers.map((number) => fetchText(`${leader.url}${before.path}`, before.body(number))),
     );
     if (answers.includes(undefined)) throw new Error('what is to be read could not be written');
   }
@@ -127,25 +129,25 @@ async function ordersFor({ side, pressure, cluster, directory, settings }: Runni
   return { orders, leader };
 }
 
-async function sampled(cluster: Cluster): Promise<Counters> {
+async function sample(cluster: Cluster): Promise<Counters> {
   const [cpu, syncs] = await Promise.all([cpuOf(cluster), fsyncsIn(cluster)]);
   return { cpu, syncs, flushes: diskFlushes() };
 }
 
-async function measured(running: Running): Promise<ClusterRound> {
+async function measure(running: Running): Promise<ClusterRound> {
   const { cluster, load, settings } = running;
   const { orders, leader } = await ordersFor(running);
   load.send(orders);
-  await hear(load, 'measuring');
+  await nextMessage(load, 'measuring');
   const own = [...allRunning(cluster).map(({ pid }) => pid), load.pid!];
-  const [before, others] = [await sampled(cluster), await OthersLoad.start(own)];
-  const measurement = await hear(load, 'measured');
-  const [after, share] = [await sampled(cluster), await others.share(own)];
+  const [before, others] = [await sample(cluster), await OthersLoad.start(own)];
+  const measurement = await nextMessage(load, 'measured');
+  const [after, share] = [await sample(cluster), await others.share(own)];
   const rss = await rssOf(cluster);
-  const ended = hear(load, 'ended');
-  await over(running, leader, settings);
+  const ended = nextMessage(load, 'ended');
+  await endLoad(running, leader, settings);
   const { acknowledged, refused, firstRefusal } = await ended;
-  const failures = await lost(running, orders, leader);
+  const failures = await findLost(running, orders, leader);
   if (refused > 0) failures.push(`${refused} operations were refused, the first: ${firstRefusal}`);
   return {
     ...ratesOf(before, after, measurement),
@@ -156,39 +158,47 @@ async function measured(running: Running): Promise<ClusterRound> {
   };
 }
 
-/** The load ends when nobody it is connected to is there. A profile is only written in an orderly end. */
-async function over({ side, cluster }: Running, leader: Member, settings: Settings): Promise<void> {
+/** Ends the load by killing its nodes. With `--profile` they stop gracefully, so that they write their profiles. */
+async function endLoad(
+  { side, cluster }: Running,
+  leader: Member,
+  settings: Settings,
+): Promise<void> {
   const victims = side.spread === 'all' || !side.isOurs ? cluster.members : [leader];
   const end = side.isOurs && settings.profile !== undefined ? 'stop' : 'kill';
   await Promise.all(victims.map((member) => member[end]()));
 }
 
-/** @returns what was acknowledged and is not in the log of the node that was killed, once it has come back */
-async function lost({ side, cluster }: Running, orders: Orders, victim: Member): Promise<string[]> {
+/** Restarts the killed node, and reports acknowledged commands that are missing from its log. */
+async function findLost(
+  { side, cluster }: Running,
+  orders: Orders,
+  victim: Member,
+): Promise<string[]> {
   if (!side.isOurs || side.before !== undefined) return [];
   await victim.start();
-  await rested(cluster);
-  const lookUp = orders.workload === 'complete_work' ? lostJobsOf : lostOf;
+  await stopWhenEqual(cluster);
+  const lookUp = orders.workload === 'complete_work' ? findLostJobs : findLostCommands;
   return lookUp(orders, victim.directory, victim.id);
 }
 
-/** Ends a cluster of ours. @returns what was acknowledged and is not in the log of every node */
-export async function lostInAll(cluster: Cluster, orders: Orders): Promise<string[]> {
-  await rested(cluster);
+/** Stops a Quorate cluster, and reports acknowledged commands that are missing from any log. */
+export async function findLostOnAnyNode(cluster: Cluster, orders: Orders): Promise<string[]> {
+  await stopWhenEqual(cluster);
   const failures: string[] = [];
   for (const { directory, id } of cluster.members)
-    failures.push(...(await lostOf(orders, directory, id)));
+    failures.push(...(await findLostCommands(orders, directory, id)));
   return failures;
 }
 
-/** All hold the same and are stopped in order. */
-async function rested(cluster: Cluster): Promise<void> {
+/** Waits until all nodes are at the same index, and stops them gracefully. */
+async function stopWhenEqual(cluster: Cluster): Promise<void> {
   await until('all hold the same', () => areSame(cluster), SAME_MS_MAX);
   await Promise.all(running(cluster).map((member) => member.stop()));
 }
 
 async function areSame(cluster: Cluster): Promise<boolean> {
-  const standings = await Promise.all(cluster.members.map((member) => member.standing()));
-  const said = new Set(standings.map((one) => `${one?.leader} ${one?.term} ${one?.index}`));
-  return said.size === 1 && standings[0] !== undefined && standings[0].leader !== '';
+  const statuses = await Promise.all(cluster.members.map((member) => member.status()));
+  const said = new Set(statuses.map((one) => `${one?.leader} ${one?.term} ${one?.index}`));
+  return said.size === 1 && statuses[0] !== undefined && statuses[0].leader !== '';
 }

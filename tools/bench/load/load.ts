@@ -34,7 +34,7 @@ export interface Latencies {
   readonly max: number;
 }
 
-export type LoadNews =
+export type LoadMessage =
   | { readonly kind: 'ready' }
   | { readonly kind: 'measuring' }
   | {
@@ -186,8 +186,8 @@ export class LoadCounter {
   }
 }
 
-export function sendToParent(news: LoadNews): void {
-  process.send?.(news);
+export function sendToParent(message: LoadMessage): void {
+  process.send?.(message);
 }
 
 /** Waits for the orders of the parent process. */

@@ -1,5 +1,5 @@
 /** Computes the cost per operation from counters sampled before and after a round. */
-import type { Latencies, LoadNews } from './load.ts';
+import type { Latencies, LoadMessage } from './load.ts';
 
 export interface Counters {
   /** CPU seconds of the nodes. */
@@ -22,7 +22,7 @@ export interface Rates {
   readonly flushes: number;
 }
 
-type Measured = Extract<LoadNews, { readonly kind: 'measured' }>;
+type Measured = Extract<LoadMessage, { readonly kind: 'measured' }>;
 
 export function ratesOf(before: Counters, after: Counters, measured: Measured): Rates {
   const { done, elapsedMs, cpu, latencies } = measured;

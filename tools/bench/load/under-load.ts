@@ -1,6 +1,6 @@
 /**
- * One round against a real node: start, load from another process, measure, kill -9 while it writes,
- * start again, and look up everything that was acknowledged.
+ * Runs one round against a single node: measures it under load, kills it during writes, restarts it, and looks up every
+ * acknowledged command.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -16,12 +16,12 @@ import { entriesOf, openLog } from '../../read-log.ts';
 import { type Settings, withDirectory } from '../harness/benchmark.ts';
 import { fsyncsOf, nodeOptionsOf } from '../systems/quorate.ts';
 import { compiled } from '../harness/compiled.ts';
-import type { LoadNews, Orders } from './load.ts';
+import type { LoadMessage, Orders } from './load.ts';
 import { OthersLoad, quiet } from '../harness/quiet.ts';
 import { type Counters, type Rates, ratesOf } from './rates.ts';
 import { jobNumber, OPENING, workload } from './workload.ts';
 
-/** A node that has run for a while: what it does most is compiled by then. */
+/** Lets V8 optimize the node's hot paths before the measurement. */
 const WARM_UP_MS = 10_000;
 
 export interface LoadRound extends Rates {
@@ -36,18 +36,18 @@ export interface LoadRound extends Rates {
 export type LoadProgram =
   'stream-load' | 'grpc-load' | 'failover-load' | 'client-load' | 'endurance-load' | 'bullmq-load';
 
-type News<Kind extends LoadNews['kind']> = Extract<LoadNews, { readonly kind: Kind }>;
+type News<Kind extends LoadMessage['kind']> = Extract<LoadMessage, { readonly kind: Kind }>;
 
-/** The next news of one kind from a load process; rejects when the process ends before. */
-export function hear<Kind extends LoadNews['kind']>(
+/** Resolves with the next message of this kind from a load process. Rejects if the process exits first. */
+export function nextMessage<Kind extends LoadMessage['kind']>(
   load: ChildProcess,
   kind: Kind,
 ): Promise<News<Kind>> {
   return new Promise((resolve, reject) => {
-    const listen = (news: unknown): void => {
-      if ((news as LoadNews).kind !== kind) return;
+    const listen = (message: unknown): void => {
+      if ((message as LoadMessage).kind !== kind) return;
       load.off('message', listen).off('exit', end);
-      resolve(news as News<Kind>);
+      resolve(message as News<Kind>);
     };
     const end = (code: number | null): void =>
       reject(new Error(`the load ended (${code}) before it was ${kind}`));
@@ -85,11 +85,11 @@ export function underLoad(
     const node = nodeOn(directory, settings);
     const load = startLoad(program);
     try {
-      await hear(load, 'ready');
+      await nextMessage(load, 'ready');
       await quiet(settings.force);
       await node.start();
       await proposeOpening(node);
-      return await measured({ node, load, inFlight, command, directory, settings });
+      return await measure({ node, load, inFlight, command, directory, settings });
     } finally {
       load.kill('SIGKILL');
       await node.kill();
@@ -106,7 +106,7 @@ interface Running {
   readonly settings: Settings;
 }
 
-async function measured(running: Running): Promise<LoadRound> {
+async function measure(running: Running): Promise<LoadRound> {
   const { node, load, inFlight, command, directory, settings } = running;
   const orders: Orders = {
     urls: [node.url],
@@ -120,22 +120,22 @@ async function measured(running: Running): Promise<LoadRound> {
     acknowledgements: join(directory, 'acknowledged'),
   };
   load.send(orders);
-  await hear(load, 'measuring');
+  await nextMessage(load, 'measuring');
   const own = [node.pid, load.pid!];
   const [before, others] = [await sample(node), await OthersLoad.start(own)];
-  const measurement = await hear(load, 'measured');
+  const measurement = await nextMessage(load, 'measured');
   const [after, share, { rss }] = [
     await sample(node),
     await others.share(own),
     await memoryOf(node.pid),
   ];
-  const ended = hear(load, 'ended');
-  // A profile is only written by a process that may end by itself; otherwise the node dies as it writes.
+  const ended = nextMessage(load, 'ended');
+  // Kill the node during writes, unless it must exit normally to write a profile.
   await (settings.profile === undefined ? node.kill() : node.stop());
   const { acknowledged, refused, firstRefusal } = await ended;
   const restartMs = await node.start();
   await node.stop();
-  const failures = await lostOf(orders, join(directory, 'data'));
+  const failures = await findLostCommands(orders, join(directory, 'data'));
   if (refused > 0) failures.push(`${refused} commands were refused, the first: ${firstRefusal}`);
   return {
     ...ratesOf(before, after, measurement),
@@ -148,8 +148,8 @@ async function measured(running: Running): Promise<LoadRound> {
   };
 }
 
-/** Looks every acknowledged command up in the log on disk: at its index, that very command. */
-export async function lostOf(
+/** Checks that the log on disk holds each acknowledged command at its acknowledged index. */
+export async function findLostCommands(
   orders: Orders,
   directory: string,
   nodeId?: string,
@@ -173,7 +173,7 @@ export async function lostOf(
 }
 
 /** Looks up every job whose completion was acknowledged: the log must hold a completion of it. */
-export async function lostJobsOf(
+export async function findLostJobs(
   { acknowledgements }: Orders,
   directory: string,
   nodeId?: string,
@@ -188,7 +188,7 @@ export async function lostJobsOf(
   return numbers.size === 0 ? [] : [`${numbers.size} completed jobs are not in the log`];
 }
 
-/** What the node recorded has the fields that were sent, and defaults for the rest. */
+/** Compares only the fields that were sent, because the node adds defaults. */
 function contains(
   recorded: Readonly<Record<string, unknown>>,
   sent: Readonly<Record<string, unknown>>,

@@ -1,7 +1,4 @@
-/**
- * P30: how long reads of the past take on a real node with default settings. The peer is a replay of the whole log,
- * which is what an answer costs without snapshots.
- */
+/** Measures reads of past states on a node with default settings, and compares them with a replay of the entire log. */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** P20: how long a node takes from its start to being ready, on a log of a million entries. */
+/** Measures the time from the start of a node until it is ready, on a long log. */
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { connect } from '../../../src/client/client.ts';
@@ -28,7 +28,7 @@ async function startOnce(directory: string, settings: Settings): Promise<Start> 
 
 async function round(prepared: string, withSnapshot: boolean, settings: Settings): Promise<Start> {
   return withDirectory(settings, async (directory) => {
-    // Each start leaves an entry and a page behind: every round begins on the same files.
+    // A start writes to the log, so each round uses a fresh copy.
     await cp(prepared, join(directory, 'data'), { recursive: true });
     if (!withSnapshot) await rm(join(directory, 'data', 'snapshots'), { recursive: true });
     return startOnce(directory, settings);

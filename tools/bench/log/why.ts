@@ -1,4 +1,4 @@
-/** P32: how long `why` takes in the log of `past`, and `explain` among 100 000 items and 1 000 machines, on a real node. */
+/** How long `why` takes in the log of `past`, and `explain` among 100 000 items and 1 000 machines, on a real node. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, connect } from '../../../src/client/client.ts';
 import { type Benchmark, type Settings, withDirectory } from '../harness/benchmark.ts';

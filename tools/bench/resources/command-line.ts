@@ -22,7 +22,7 @@ const NAMES = {
 const RUNS = 3;
 const TICK_MS = 10;
 
-/** With the next lists, a command of each family that runs no node. PORT stands for the port of the server. */
+/** These lists cover each command family that starts no node. PORT is replaced by the port of the test server. */
 const REQUESTING = [
   'work list',
   'queues list',

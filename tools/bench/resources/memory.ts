@@ -1,13 +1,6 @@
 /**
- * P19: what a node keeps: fresh, after a million items were added, claimed and completed, and how that
- * grows from million to million commands, with the bounds on finished rows doing their work.
- *
- * ```
- *  RSS │        ┌──────────── 1 M items: 3 M commands ──────┐
- *      │   ·  · · · · · ·  ·    ← least squares of these: growth
- *      │ ·  the first million commands fills windows, rings and the table of what is over
- *      └──────────────────────────────────────────────────── millions of commands
- * ```
+ * Measures the memory of a node when it is new, and while items are added, claimed and completed. Growth is the slope of
+ * the samples taken after the bounded caches and tables have filled.
  */
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
@@ -19,7 +12,7 @@ import type { Orders } from '../load/load.ts';
 import { figure } from '../../table.ts';
 import type { Figure } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
-import { hear, nodeOn, proposeOpening, startLoad } from '../load/under-load.ts';
+import { nextMessage, nodeOn, proposeOpening, startLoad } from '../load/under-load.ts';
 import { CYCLE_COMMANDS } from '../load/workload.ts';
 
 const MILLION = 1_000_000;
@@ -28,13 +21,13 @@ const STEP_ITEMS = Math.ceil(MILLION / CYCLE_COMMANDS);
 /** Millions of commands after which every window, ring and table has reached its bound. */
 const FILLED_MILLIONS = 1.5;
 const IN_FLIGHT = 256;
-/** Time for the collector after a load. */
+/** The pause before a sample, for garbage collection. */
 const SETTLE_MS = 5000;
 const NEVER_MS = 2 ** 31 - 1;
 
 interface Sample {
   readonly items: number;
-  /** Of commands. */
+  /** The commands so far, in millions. */
   readonly millions: number;
   readonly rss: number;
   readonly peak: number;
@@ -54,7 +47,7 @@ async function cycles(
   { from, count }: { readonly from: number; readonly count: number },
 ): Promise<string[]> {
   const load: ChildProcess = startLoad('stream-load');
-  await hear(load, 'ready');
+  await nextMessage(load, 'ready');
   const orders: Orders = {
     urls: [node.url],
     workload: 'cycle',
@@ -67,11 +60,11 @@ async function cycles(
     acknowledgements: join(directory, 'acknowledged'),
   };
   load.send(orders);
-  const { refused, firstRefusal } = await hear(load, 'ended');
+  const { refused, firstRefusal } = await nextMessage(load, 'ended');
   return refused === 0 ? [] : [`${refused} commands were refused, the first: ${firstRefusal}`];
 }
 
-/** Least squares: MiB per million. */
+/** Returns the least-squares slope in MiB per million commands. */
 function slope(samples: readonly Sample[]): number {
   const mean = (of: (one: Sample) => number): number =>
     samples.reduce((sum, one) => sum + of(one), 0) / samples.length;
@@ -81,7 +74,7 @@ function slope(samples: readonly Sample[]): number {
   return along / square;
 }
 
-/** The sample in whose time a million items had been completed; the last one where fewer were. */
+/** Returns the first sample after a million items, or the last sample of a shorter run. */
 function afterMillion(samples: readonly Sample[]): Sample | undefined {
   return samples.find(({ items }) => items >= MILLION) ?? samples.at(-1);
 }

@@ -1,29 +1,23 @@
-/**
- * Three nodes of a store as processes on this machine, ours or a peer's: what the benchmarks ask of both.
- *
- * ```
- *  found ──▶ settled: all answer, one leads ── load, faults ──▶ settled again ── withCluster ends ──▶ nothing left
- * ```
- */
+/** One interface for local clusters of Quorate and of its peers. */
 import { until } from '../../../test/support/condition.ts';
 import { cpuSeconds, memoryOf } from '../../../test/support/processes/process-figures.ts';
 import { type Settings, withDirectory } from '../harness/benchmark.ts';
 
-const ASK_MS_MAX = 2_000;
+const REQUEST_MS_MAX = 2_000;
 const SETTLED_MS_MAX = 120_000;
 /** Entries by which a node may be behind while there is load. */
 const LAG_MAX = 2_000;
 
-/** What a node says of itself. */
+/** The consensus status that a node reports. */
 export interface NodeReport {
-  /** Empty: nobody, as far as it knows. */
+  /** The id of the leader, or empty if unknown. */
   readonly leader: string;
   readonly term: number;
   readonly index: number;
 }
 
 export interface Member {
-  /** As leaders are named in standings. */
+  /** The id by which status reports name this member as leader. */
   readonly id: string;
   readonly directory: string;
   readonly url: string;
@@ -31,12 +25,12 @@ export interface Member {
   readonly isRunning: boolean;
   start(): Promise<unknown>;
   kill(): Promise<unknown>;
-  /** In order. */
+  /** Stops the member gracefully. */
   stop(): Promise<unknown>;
-  standing(): Promise<NodeReport | undefined>;
-  /** Batches it made durable since it began. */
+  status(): Promise<NodeReport | undefined>;
+  /** Returns the number of fsyncs since the member started. */
   fsyncs(): Promise<number>;
-  /** Hands over from it to some other. */
+  /** Transfers leadership to another member. */
   transfer(): Promise<unknown>;
 }
 
@@ -47,12 +41,12 @@ export interface Cluster {
   readonly store?: Cluster;
 }
 
-/** Makes the members of a cluster; none of them runs yet. */
-export type Founding = (directory: string, settings: Settings) => Promise<Cluster>;
+/** Creates a cluster without starting its members. */
+export type ClusterFactory = (directory: string, settings: Settings) => Promise<Cluster>;
 
-/** Runs `use` with a cluster that has settled. Nothing is left of it afterwards. */
+/** Starts a cluster and runs `use`. Afterwards stops the members and removes their data. */
 export function withCluster<Result>(
-  found: Founding,
+  found: ClusterFactory,
   settings: Settings,
   use: (cluster: Cluster, directory: string) => Promise<Result>,
 ): Promise<Result> {
@@ -85,14 +79,14 @@ export function running({ members }: Cluster): readonly Member[] {
   return members.filter(({ isRunning }) => isRunning);
 }
 
-/** Resolves when all who run agree on who leads, and nobody is far behind. @returns the leader */
+/** Returns the leader, once all running members agree on it and none lags far behind. */
 export async function settled(cluster: Cluster): Promise<Member> {
   return until(
     `the nodes of ${cluster.label} agree on who leads`,
     async () => {
-      const standings = await Promise.all(running(cluster).map((member) => member.standing()));
-      const [first] = standings;
-      if (first === undefined || !standings.every((one) => agree(first, one))) return false;
+      const statuses = await Promise.all(running(cluster).map((member) => member.status()));
+      const [first] = statuses;
+      if (first === undefined || !statuses.every((one) => agree(first, one))) return false;
       return running(cluster).find(({ id }) => id === first.leader);
     },
     SETTLED_MS_MAX,
@@ -105,12 +99,12 @@ function agree(first: NodeReport, other: NodeReport | undefined): boolean {
   return Math.abs(first.index - other.index) <= LAG_MAX;
 }
 
-/** CPU seconds of all who run together. */
+/** Returns the total CPU seconds of the running members. */
 export async function cpuOf(cluster: Cluster): Promise<number> {
   return sum(await Promise.all(allRunning(cluster).map(({ pid }) => cpuSeconds(pid))));
 }
 
-/** MiB of all who run together. */
+/** Returns the total resident memory of the running members, in MiB. */
 export async function rssOf(cluster: Cluster): Promise<number> {
   const each = await Promise.all(allRunning(cluster).map(({ pid }) => memoryOf(pid)));
   return sum(each.map(({ rss }) => rss));
@@ -124,23 +118,23 @@ function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }
 
-/** The body of an answer; undefined where none came in time, or it was a refusal. */
-export async function asked(url: string, sent?: object): Promise<string | undefined> {
-  const answer = await answered(url, sent);
+/** Returns the response body, or undefined unless the status is 200. */
+export async function fetchText(url: string, sent?: object): Promise<string | undefined> {
+  const answer = await tryFetch(url, sent);
   return answer?.status === 200 ? answer.text : undefined;
 }
 
-export interface Answered {
+export interface TextResponse {
   readonly status: number;
   readonly text: string;
 }
 
-/** What is sent is posted. Undefined: no answer came in time. */
-export async function answered(
+/** Sends a GET, or a POST if there is a body. Returns undefined after a timeout or a network error. */
+export async function tryFetch(
   url: string,
   sent?: object,
-  withinMs = ASK_MS_MAX,
-): Promise<Answered | undefined> {
+  withinMs = REQUEST_MS_MAX,
+): Promise<TextResponse | undefined> {
   const headers = { 'content-type': 'application/json' };
   const posted = sent === undefined ? {} : { method: 'POST', headers, body: JSON.stringify(sent) };
   try {

@@ -1,20 +1,17 @@
-/**
- * Three nodes of etcd from the distribution's packages, with its defaults: a data directory each, fsynced as
- * etcd does it. Its JSON gateway says who leads, its metrics how often it flushed.
- */
+/** Runs three members of the installed etcd. Status is read from its JSON gateway, and fsync counts from its metrics. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { until } from '../../../test/support/condition.ts';
 import { ChildUnderTest, type Exit } from '../../../test/support/faults/processes.ts';
-import { asked, type Founding, type Member, type NodeReport } from './cluster.ts';
+import { fetchText, type ClusterFactory, type Member, type NodeReport } from './cluster.ts';
 
 const PROGRAM = 'etcd';
 const NODES = 3;
 const READY_MS_MAX = 60_000;
-/** Above what any round writes; the default of 2 GiB would end a long one. */
+/** A long round would exceed etcd's default quota of 2 GiB. */
 const QUOTA_BYTES = 8_000_000_000;
-/** What etcd flushes: its write-ahead log, and now and then the store of its pages. */
+/** Matches the counts of etcd's WAL fsyncs and backend commits. */
 const FLUSHES =
   /^etcd_disk_(?:wal_fsync|backend_commit)_duration_seconds_count (\d+(?:\.\d+)?(?:e\+\d+)?)/gm;
 
@@ -38,7 +35,7 @@ class EtcdMember implements Member {
   readonly directory: string;
   readonly url: string;
   readonly #child: ChildUnderTest;
-  /** The number that leaders are named by; known once it has answered. */
+  /** The member id, set by the first status response. */
   #id = '';
 
   constructor(name: string, directory: string, words: readonly string[], { client }: Ports) {
@@ -63,12 +60,12 @@ class EtcdMember implements Member {
     return this.#child.isRunning;
   }
 
-  /** It answers only when a leader is known: the first of three waits for another. */
+  /** Start members concurrently, because etcd responds only once it has a leader. */
   async start(): Promise<void> {
     await this.#child.start();
     await until(
       `etcd answers at ${this.url}; see ${this.#child.outputFile}`,
-      async () => (await this.standing()) !== undefined,
+      async () => (await this.status()) !== undefined,
       READY_MS_MAX,
     );
   }
@@ -81,8 +78,8 @@ class EtcdMember implements Member {
     return this.#child.stop();
   }
 
-  async standing(): Promise<NodeReport | undefined> {
-    const text = await asked(`${this.url}/v3/maintenance/status`, {});
+  async status(): Promise<NodeReport | undefined> {
+    const text = await fetchText(`${this.url}/v3/maintenance/status`, {});
     if (text === undefined) return undefined;
     const { header, leader, raftTerm, raftIndex } = JSON.parse(text) as {
       readonly header: { readonly member_id: string };
@@ -95,7 +92,7 @@ class EtcdMember implements Member {
   }
 
   async fsyncs(): Promise<number> {
-    const metrics = (await asked(`${this.url}/metrics`)) ?? '';
+    const metrics = (await fetchText(`${this.url}/metrics`)) ?? '';
     return [...metrics.matchAll(FLUSHES)].reduce((sum, [, count]) => sum + Number(count), 0);
   }
 
@@ -114,8 +111,8 @@ export function etcdVersion(): string {
   }
 }
 
-/** @param timing its defaults when not given: 100 and 1 000 ms */
-export function etcd(timing?: EtcdTiming): Founding {
+/** @param timing defaults to etcd's heartbeat of 100 ms and election timeout of 1 000 ms */
+export function etcd(timing?: EtcdTiming): ClusterFactory {
   return async (directory) => {
     etcdVersion();
     const free = await allocatePorts(0, 2 * NODES);

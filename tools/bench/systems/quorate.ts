@@ -13,7 +13,7 @@ import type {
 } from '../../../test/support/processes/node-process.ts';
 import { NODE_ID } from '../../read-log.ts';
 import type { Settings } from '../harness/benchmark.ts';
-import type { Founding, Member } from './cluster.ts';
+import type { ClusterFactory, Member } from './cluster.ts';
 
 const NODES = 3;
 
@@ -23,11 +23,11 @@ export const quorateOnFixedPorts = defineCluster(nodeIds(NODES), { hasFixedUrls:
 /** One node without peers. */
 export const quorateAlone = defineCluster([NODE_ID], { locate: () => ({}) });
 
-export function quorateWith(settings: NodeSettings, nodes = NODES): Founding {
+export function quorateWith(settings: NodeSettings, nodes = NODES): ClusterFactory {
   return defineCluster(nodeIds(nodes), { settings });
 }
 
-export function quorateOf(voters: number): Founding {
+export function quorateOf(voters: number): ClusterFactory {
   return quorateWith({}, voters);
 }
 
@@ -40,7 +40,7 @@ export async function fsyncsOf(node: NodeProcess): Promise<number> {
   return (await connect(node.url).cluster.status()).log.totals.fsyncs;
 }
 
-function defineCluster(ids: readonly string[], options: Partial<ClusterOptions>): Founding {
+function defineCluster(ids: readonly string[], options: Partial<ClusterOptions>): ClusterFactory {
   return async (folder, settings) => {
     const shared = { ...nodeOptionsOf(settings), ...options, folder, hasOutputFiles: true };
     const { nodes } = await ClusterProcesses.plan(ids, shared);
@@ -50,7 +50,7 @@ function defineCluster(ids: readonly string[], options: Partial<ClusterOptions>)
 
 function addProbes(node: NodeProcess): Member {
   return Object.assign(node, {
-    standing: async () => {
+    status: async () => {
       const report = await readReport(node);
       return report && { ...report, leader: report.leader ?? '' };
     },

@@ -1,6 +1,6 @@
 /**
- * A server of Redis, or of Valkey, that flushes what it was told before it answers: BullMQ keeps its queues there. There is
- * one server, whatever it is compared with: Redis replicates without waiting for anybody.
+ * Runs Redis or Valkey for BullMQ, with an fsync before each reply. It is always one server, because Redis replicates
+ * asynchronously.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import { allocatePorts } from '../../../src/cli/cluster/ports.ts';
 import { until } from '../../../test/support/condition.ts';
 import { ChildUnderTest, type Exit } from '../../../test/support/faults/processes.ts';
-import type { Founding, Member, NodeReport } from './cluster.ts';
+import type { ClusterFactory, Member, NodeReport } from './cluster.ts';
 
 const PROGRAMS = ['redis-server', 'valkey-server'] as const;
 const READY_MS_MAX = 60_000;
@@ -78,7 +78,7 @@ class RedisMember implements Member {
     await this.#child.start();
     await until(
       `Redis answers at ${this.url}; see ${this.#child.outputFile}`,
-      async () => (await this.standing()) !== undefined,
+      async () => (await this.status()) !== undefined,
       READY_MS_MAX,
     );
   }
@@ -91,8 +91,8 @@ class RedisMember implements Member {
     return this.#child.stop();
   }
 
-  /** It leads itself, as soon as it has read its file. */
-  async standing(): Promise<NodeReport | undefined> {
+  /** Reports the server as leader once it responds to PING. */
+  async status(): Promise<NodeReport | undefined> {
     const client = new Redis(this.url, { lazyConnect: true, retryStrategy: () => null });
     client.on('error', () => undefined);
     try {
@@ -106,7 +106,7 @@ class RedisMember implements Member {
     }
   }
 
-  /** Redis does not count them; the disk does. */
+  /** Redis does not count its fsyncs. The report shows disk flushes instead. */
   fsyncs(): Promise<number> {
     return Promise.resolve(Number.NaN);
   }
@@ -123,13 +123,13 @@ function wordsOf(directory: string, port: number): readonly string[] {
     dir: directory,
     appendonly: 'yes',
     appendfsync: 'always',
-    // Everything is in the file that is appended to.
+    // Disable snapshots, because the append-only file holds all data.
     save: '',
   };
   return Object.entries(words).flatMap(([name, value]) => [`--${name}`, String(value)]);
 }
 
-export const redis: Founding = async (directory) => {
+export const redis: ClusterFactory = async (directory) => {
   const [port = 0] = await allocatePorts(0, 1);
   return { label: 'Redis', members: [new RedisMember(directory, port)] };
 };

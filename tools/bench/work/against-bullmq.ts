@@ -8,7 +8,7 @@ import type { SnapshotsStatus } from '../../../src/protocols/group/snapshots.ts'
 import { until } from '../../../test/support/condition.ts';
 import type { Benchmark } from '../harness/benchmark.ts';
 import { BULLMQ_QUEUE } from '../load/bullmq-queue.ts';
-import { answered, type Cluster, cpuOf, type Member } from '../systems/cluster.ts';
+import { tryFetch, type Cluster, cpuOf, type Member } from '../systems/cluster.ts';
 import type { Side } from '../load/cluster-load.ts';
 import { against } from '../load/contest.ts';
 import { quorate, quorateAlone } from '../systems/quorate.ts';
@@ -36,7 +36,7 @@ async function addJobs(
 }
 
 async function post(url: string, body: object): Promise<void> {
-  const answer = await answered(url, body, ADDED_MS_MAX);
+  const answer = await tryFetch(url, body, ADDED_MS_MAX);
   if (answer?.status !== 200) throw new Error(`jobs could not be added: ${answer?.text}`);
 }
 
@@ -58,7 +58,7 @@ async function addToQuorate({ url }: Member, count: number, cluster: Cluster): P
 
 /** A request joins a snapshot that is under way, and that may lack the last jobs. */
 async function tookSnapshot({ url }: Member): Promise<boolean> {
-  const answer = await answered(`${url}/v1/raft/snapshot?timeout=30s`, {}, ADDED_MS_MAX);
+  const answer = await tryFetch(`${url}/v1/raft/snapshot?timeout=30s`, {}, ADDED_MS_MAX);
   if (answer?.status !== 200) return false;
   const { snapshots } = JSON.parse(answer.text) as { snapshots: SnapshotsStatus };
   return snapshots.log_bytes_since < LEFT_BYTES_MAX;

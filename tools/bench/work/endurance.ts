@@ -34,7 +34,7 @@ interface Sample {
 }
 
 async function leaderBesides(spared: Member, { members }: Cluster): Promise<Member | undefined> {
-  const leader = (await spared.standing())?.leader;
+  const leader = (await spared.status())?.leader;
   if (leader !== spared.id) return members.find(({ id }) => id === leader);
   await spared.transfer();
   return undefined;

@@ -1,25 +1,25 @@
-/** What must hold at the end of the demo of jobs; one claim that does not fails it. */
+/** The checks at the end of the jobs demo. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Job } from '../../../src/client/client.ts';
 import { figure } from '../../table.ts';
 import type { NodeDigest } from '../nodes.ts';
 import type { Claim } from '../summary.ts';
 import type { Death } from './deaths.ts';
-import { type Made, sumOf } from './manager.ts';
+import { type RequestCounts, sumOf } from './manager.ts';
 import type { Callback } from './receiver.ts';
 import type { JobTables, ReplayedTables } from './tables.ts';
 
 const SHORT = 16;
 
 export interface Outcome {
-  /** How many were submitted. */
+  /** The number of submitted jobs. */
   readonly jobs: number;
   readonly callbacks: ReadonlyMap<string, Callback>;
   readonly repeated: number;
-  /** Of each worker: what it has done for each job. */
-  readonly ledgers: readonly ReadonlyMap<string, Made>[];
+  /** The request counts of each worker, by job id. */
+  readonly ledgers: readonly ReadonlyMap<string, RequestCounts>[];
   readonly deaths: readonly Death[];
-  /** Of each node, in the same order: where it stood, its tables, and those of a replay of its directory. */
+  /** These three lists have one element for each node: its digest, its live tables, and its replayed tables. */
   readonly standings: readonly NodeDigest[];
   readonly live: readonly JobTables[];
   readonly replayed: readonly ReplayedTables[];
@@ -29,7 +29,7 @@ export function claimsOf(outcome: Outcome): readonly Claim[] {
   return [...ofTheJobs(outcome), ofTheDeaths(outcome), ...ofTheTables(outcome)];
 }
 
-/** Whether totals are what the workers know they have done for the job. */
+/** Returns whether a job's totals equal the workers' own counts. */
 function isAsDone(job: Pick<Callback, 'job_id' | 'aggregate'>, { ledgers }: Outcome): boolean {
   const { completed, failed } = sumOf(ledgers.flatMap((ledger) => ledger.get(job.job_id) ?? []));
   const { total_completed, total_failed } = job.aggregate;
@@ -61,7 +61,7 @@ function ofTheJobs(outcome: Outcome): readonly Claim[] {
     },
     {
       claim: 'every callback arrived once, with the aggregate',
-      // The gate that was killed may have been between a callback and its note of it.
+      // The killed gate may have delivered one callback without recording it.
       holds: told.length === submitted && repeated <= 1,
       because: `${callbacks.size} callbacks, ${repeated} repeated and recognised by the key`,
     },
@@ -74,7 +74,7 @@ function isWhole({ status, results, target_dcs }: Job): boolean {
 
 type Successor = (death: Death, outcome: Outcome) => string | undefined;
 
-/** Who finished what the killed one had in hand. */
+/** Finds the successor of each kind of killed process. */
 const SUCCESSORS: Readonly<Record<Death['what'], Successor>> = {
   node: ({ successor }) => successor,
   gate: ({ place }, { callbacks }) => callbacks.get(place!.job_id)?.gate,

@@ -1,33 +1,33 @@
 /**
- * Kills a leading manager, a leading gate and the leading Quorate node, each after a drawn number of results. Only those
- * are killed who have something to do that another must finish.
+ * Kills a leading manager, a leading gate and the leading Quorate node, each after a random number of results. The manager
+ * and the gate are chosen among those with unfinished jobs.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '../../../src/client/client.ts';
 import { between, type Random } from '../../../test/support/random.ts';
 import type { Screen } from '../screen.ts';
 import type { PartyProcess } from './parties.ts';
-import type { Place, Progress } from './progress.ts';
+import type { DcJobKey, Progress } from './progress.ts';
 import type { ClusterProcesses } from '../../../test/support/processes/cluster-processes.ts';
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
-/** Shares of all parts, in percent: late enough to have leaders, early enough to miss them. */
+/** The range of progress, in percent, in which processes are killed: leaders exist by then, and work remains. */
 const MOMENTS = { least: 10, most: 65 };
 
 export interface Death {
   readonly what: 'manager' | 'gate' | 'node';
   readonly killed: string;
-  /** What a party had in hand; undefined: nothing was left to do. */
-  readonly place?: Place | undefined;
-  /** The node that led after it. */
+  /** An unfinished job that the killed process was leading, if any. */
+  readonly place?: DcJobKey | undefined;
+  /** The next leader, if a node was killed. */
   readonly successor?: string;
 }
 
 export interface DeathOptions {
   readonly random: Random;
   readonly progress: Progress;
-  /** Parts that workers do of each job in each datacenter, and in all. */
+  /** The number of parts for one job in one datacenter, and in total. */
   readonly parts: { readonly inPlace: number; readonly inAll: number };
   readonly quorate: Client;
   readonly parties: readonly PartyProcess[];
@@ -36,7 +36,7 @@ export interface DeathOptions {
   readonly signal: AbortSignal;
 }
 
-type Find = (place: Place) => Promise<string | undefined>;
+type Find = (place: DcJobKey) => Promise<string | undefined>;
 
 export class Deaths {
   readonly #options: DeathOptions;
@@ -58,11 +58,11 @@ export class Deaths {
     ]);
   }
 
-  async #managerOf(place: Place): Promise<string | undefined> {
+  async #managerOf(place: DcJobKey): Promise<string | undefined> {
     return (await this.#options.quorate.jobs.manager(place))?.manager_id;
   }
 
-  async #gateOf({ job_id }: Place): Promise<string | undefined> {
+  async #gateOf({ job_id }: DcJobKey): Promise<string | undefined> {
     return (await this.#options.quorate.jobs.get(job_id))?.leader?.leader_id;
   }
 
@@ -70,13 +70,13 @@ export class Deaths {
     const { parties, screen } = this.#options;
     await this.#reached(moment);
     for (;;) {
-      const name = await this.#drawn(find);
+      const name = await this.#randomLeader(find);
       const party = parties.find(({ part }) => part.name === name);
       if (party !== undefined) {
         await party.kill();
         const killed = party.part.name;
         screen.say(screen.paint('red', `killed ${killed}`));
-        return { what, killed, place: await this.#inHandOf(killed, find) };
+        return { what, killed, place: await this.#unfinishedJobOf(killed, find) };
       }
       if (this.#options.progress.parts === this.#options.parts.inAll)
         throw new Error(`everything was done before a ${what} could be killed`);
@@ -84,14 +84,14 @@ export class Deaths {
     }
   }
 
-  /** Who leads a drawn job that is not finished. */
-  async #drawn(find: Find): Promise<string | undefined> {
+  /** Returns the leader of a random unfinished job. */
+  async #randomLeader(find: Find): Promise<string | undefined> {
     const open = this.#open();
     const place = open[Math.floor(this.#options.random() * open.length)];
     return place && find(place);
   }
 
-  async #inHandOf(killed: string, find: Find): Promise<Place | undefined> {
+  async #unfinishedJobOf(killed: string, find: Find): Promise<DcJobKey | undefined> {
     for (const place of this.#open()) if ((await find(place)) === killed) return place;
     return undefined;
   }
@@ -104,14 +104,14 @@ export class Deaths {
     screen.say(screen.paint('red', `killed ${killed}, which led the log`));
     const successor = await cluster.leader();
     screen.say(`${successor} leads the log`);
-    // Nothing is started any more that nobody would stop.
+    // Start no process after shutdown has begun, because it would be left running.
     signal.throwIfAborted();
     await cluster.start(killed);
     screen.say(`${killed} is back on the same directory`);
     return { what: 'node', killed, successor };
   }
 
-  #open(): readonly Place[] {
+  #open(): readonly DcJobKey[] {
     const { progress, parts } = this.#options;
     return progress.open(parts.inPlace);
   }
@@ -121,6 +121,6 @@ export class Deaths {
   }
 
   async #wait(): Promise<void> {
-    await pause(LOOK_MS, undefined, { signal: this.#options.signal });
+    await pause(POLL_MS, undefined, { signal: this.#options.signal });
   }
 }

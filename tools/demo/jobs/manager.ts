@@ -18,12 +18,12 @@ export function lockOf(datacenter: string): string {
 }
 
 /** The requests that a worker has made. */
-export interface Made {
+export interface RequestCounts {
   readonly completed: number;
   readonly failed: number;
 }
 
-export function sumOf(all: Iterable<Made>): Made {
+export function sumOf(all: Iterable<RequestCounts>): RequestCounts {
   let [completed, failed] = [0, 0];
   for (const made of all) {
     completed += made.completed;
@@ -171,7 +171,7 @@ export class Manager {
       await this.#quorate.propose('complete_job', { job_id, dc_id, token });
     }
     const results = workflows.flatMap(({ sub_workflows }) => sub_workflows.map((it) => it.result));
-    const { completed, failed } = sumOf(results as readonly unknown[] as readonly Made[]);
+    const { completed, failed } = sumOf(results as readonly unknown[] as readonly RequestCounts[]);
     const totals = { total_completed: completed, total_failed: failed };
     const result = { status: 'completed', ...totals, token: claim } as const;
     await this.#quorate.jobs.report({ job_id, dc_id }, result);

@@ -8,7 +8,7 @@ interface FactOfJob {
 }
 
 /** A job in a datacenter. */
-export type Place = Pick<FactOfJob, 'job_id' | 'dc_id'>;
+export type DcJobKey = Pick<FactOfJob, 'job_id' | 'dc_id'>;
 
 /** The amount that each type of fact adds to the count of finished parts. */
 const ENDED: Readonly<Record<string, number>> = {
@@ -21,7 +21,7 @@ export class Progress {
   /** Parts of workflows whose worker has reported its result. */
   parts = 0;
   /** The number of finished parts, by job and datacenter. */
-  readonly #byPlace = new Map<string, { readonly place: Place; readonly ended: number }>();
+  readonly #byPlace = new Map<string, { readonly place: DcJobKey; readonly ended: number }>();
 
   /** Follows the log. Rejects when the signal is aborted. */
   async follow(quorate: Client, signal: AbortSignal): Promise<void> {
@@ -32,7 +32,7 @@ export class Progress {
   }
 
   /** Returns the started pairs of job and datacenter that have fewer than the given number of finished parts. */
-  open(partsInPlace: number): readonly Place[] {
+  open(partsInPlace: number): readonly DcJobKey[] {
     const open = [...this.#byPlace.values()].filter(({ ended }) => ended < partsInPlace);
     return open.map(({ place }) => place);
   }

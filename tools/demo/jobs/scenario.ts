@@ -4,7 +4,7 @@
  * ```
  *  submitter ─▶ gates ─┐                                 ┌─▶ callback of each job ─▶ submitter
  *                      ├─▶ node-1, node-2, node-3: the log
- *  managers, workers ──┘        ╳ a leading gate, a leading manager and the leading node: SIGKILL at drawn moments
+ *  managers, workers ──┘        ╳ a leading gate, a leading manager and the leading node: SIGKILL at random moments
  *                               ▼
  *                      the tables of all nodes, and of a replay of each directory, compared with what workers did
  * ```
@@ -14,7 +14,7 @@ import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { seeded } from '../../../test/support/random.ts';
 import { Screen } from '../screen.ts';
 import { claimLines } from '../summary.ts';
-import { Cast, type CastOptions, WORKERS } from './cast.ts';
+import { Deployment, type DeploymentOptions, WORKERS } from './deployment.ts';
 import { type Death, Deaths } from './deaths.ts';
 import type { Submission } from './gate.ts';
 import { Progress } from './progress.ts';
@@ -25,32 +25,32 @@ import { readSettledDigests } from '../nodes.ts';
 const JOBS = 6;
 const TEST = { workflows: 2, requests: 500 };
 const SUBMIT_MS = 500;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** A busy machine may take minutes for what usually takes seconds. */
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 
 export class Scenario {
   readonly screen = new Screen('parts');
-  readonly #options: CastOptions;
-  readonly #cast: Cast;
+  readonly #options: DeploymentOptions;
+  readonly #deployment: Deployment;
   readonly #progress = new Progress();
 
-  private constructor(options: CastOptions, cast: Cast) {
+  private constructor(options: DeploymentOptions, deployment: Deployment) {
     this.#options = options;
-    this.#cast = cast;
+    this.#deployment = deployment;
   }
 
-  static async open(options: CastOptions): Promise<Scenario> {
-    return new Scenario(options, await Cast.open(options));
+  static async open(options: DeploymentOptions): Promise<Scenario> {
+    return new Scenario(options, await Deployment.open(options));
   }
 
   get directory(): string {
-    return this.#cast.directory;
+    return this.#deployment.directory;
   }
 
-  /** Where those who run have written what went wrong. */
+  /** The log files of the processes. */
   get outputs(): readonly string[] {
-    const { cluster, processes } = this.#cast;
+    const { cluster, processes } = this.#deployment;
     return [
       ...cluster.nodes.map(({ options }) => options.outputFile!),
       ...processes.map(({ output }) => output),
@@ -59,19 +59,19 @@ export class Scenario {
 
   async close(): Promise<void> {
     this.screen.end();
-    await this.#cast.close();
+    await this.#deployment.close();
   }
 
-  /** @returns whether everything held */
+  /** Runs the demo, and returns whether all checks passed. */
   async run(): Promise<boolean> {
     await this.#start();
     const deaths = await this.#play();
     this.screen.end();
-    const { cluster, receiver, workers } = this.#cast;
-    await this.#cast.endParties();
+    const { cluster, receiver, workers } = this.#deployment;
+    await this.#deployment.endParties();
     const standings = await readSettledDigests(cluster);
     const live = await Promise.all(
-      cluster.urls.map((url) => liveTables(this.#cast.watcher([url]))),
+      cluster.urls.map((url) => liveTables(this.#deployment.watcher([url]))),
     );
     await cluster.stop();
     this.screen.say('the nodes are stopped; replaying their directories');
@@ -93,7 +93,7 @@ export class Scenario {
   }
 
   async #start(): Promise<void> {
-    const { cluster } = this.#cast;
+    const { cluster } = this.#deployment;
     const { gates, datacenters, seed } = this.#options;
     this.screen.say(
       `${JOBS} load tests through ${gates} gates in ${datacenters} datacenters; --seed ${seed} repeats the moments`,
@@ -102,26 +102,26 @@ export class Scenario {
     const id = await cluster.leader();
     this.screen.say(`${id} leads the log; watch it in a browser: ${cluster.urls[0]}`);
     await this.#until('the newest rules are in force', async () => {
-      const { rules_version } = await this.#cast.watcher().cluster.upgrade();
+      const { rules_version } = await this.#deployment.watcher().cluster.upgrade();
       return rules_version === RULES_VERSION;
     });
-    await this.#cast.startParties();
+    await this.#deployment.startParties();
     this.screen.say('gates, managers and workers are at work');
   }
 
-  /** From the first submission to the last callback, with three deaths on the way. */
+  /** Submits the jobs, kills three processes, and waits for all callbacks. */
   async #play(): Promise<readonly Death[]> {
-    const { processes, cluster, receiver, stopping, working } = this.#cast;
+    const { processes, cluster, receiver, stopping, working } = this.#deployment;
     stopping.signal.throwIfAborted();
     const inPlace = TEST.workflows * WORKERS;
     const inAll = inPlace * JOBS * this.#options.datacenters;
     const progress = this.#progress;
-    const following = progress.follow(this.#cast.watcher(), stopping.signal);
+    const following = progress.follow(this.#deployment.watcher(), stopping.signal);
     const deaths = new Deaths({
       random: seeded(this.#options.seed),
       progress,
       parts: { inPlace, inAll },
-      quorate: this.#cast.watcher(),
+      quorate: this.#deployment.watcher(),
       parties: processes,
       cluster,
       screen: this.screen,
@@ -144,18 +144,18 @@ export class Scenario {
 
   async #submitAll(): Promise<void> {
     for (let number = 1; number <= JOBS; number++) {
-      const callback_addr = this.#cast.receiver.address;
+      const callback_addr = this.#deployment.receiver.address;
       await this.#submit(
         { job_id: `load-test-${number}`, submission: TEST, callback_addr },
         number,
       );
-      await pause(SUBMIT_MS, undefined, { signal: this.#cast.stopping.signal });
+      await pause(SUBMIT_MS, undefined, { signal: this.#deployment.stopping.signal });
     }
   }
 
-  /** The submitter asks one gate after another, until one has taken the job. */
+  /** Tries the gates in turn until one accepts the job. */
   async #submit(submission: Submission, first: number): Promise<void> {
-    const gates = this.#cast.processes.filter(({ part }) => part.kind === 'gate');
+    const gates = this.#deployment.processes.filter(({ part }) => part.kind === 'gate');
     const body = JSON.stringify(submission);
     let place = first;
     await this.#until(`${submission.job_id} is taken`, () => {
@@ -168,15 +168,15 @@ export class Scenario {
   }
 
   async #until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + TIMEOUT_MS;
     while (!(await isSo())) {
       if (performance.now() > deadline) throw new Error(`not in time: ${what}`);
-      await pause(LOOK_MS, undefined, { signal: this.#cast.stopping.signal });
+      await pause(POLL_MS, undefined, { signal: this.#deployment.stopping.signal });
     }
   }
 }
 
-/** Rejects where the other does. */
+/** Forwards only the rejection of a promise. */
 async function neverResolves(other: Promise<unknown>): Promise<never> {
   await other;
   return new Promise<never>(() => {});

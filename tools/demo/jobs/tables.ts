@@ -8,7 +8,7 @@ import type { Moment, ReadonlyTables } from '../../../src/projections/state-mach
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { NO_TERM } from '../../../src/projections/state-machine/term-start.ts';
 import { type StatsStep, statsSteps } from '../../../src/projections/stats/stat-queries.ts';
-import type { Place } from './progress.ts';
+import type { DcJobKey } from './progress.ts';
 
 /** A time range that aggregates all measurements into one step. */
 const ALWAYS = { from: 0, to: 1e13, step_ms: 1e13 };
@@ -19,7 +19,7 @@ export interface JobTables {
   readonly managers: readonly DcManager[];
   readonly jobs: readonly Job[];
   readonly gates: readonly unknown[];
-  readonly dcJobs: readonly Place[];
+  readonly dcJobs: readonly DcJobKey[];
   readonly workflows: readonly unknown[];
   /** The measurements of each job, aggregated over all workers. */
   readonly measurements: readonly StatsStep[];
@@ -35,7 +35,7 @@ export async function liveTables(node: Client): Promise<JobTables> {
   };
   const jobs = await read<Job>('/v1/jobs');
   const measurements = jobs.map(({ job_id }) => measuredAt(node, job_id));
-  const dcJobs = await read<Place>('/v1/dc-jobs');
+  const dcJobs = await read<DcJobKey>('/v1/dc-jobs');
   const workflows = dcJobs.map(({ job_id, dc_id }) =>
     read(`/v1/jobs/${job_id}/datacenters/${dc_id}/workflows`),
   );

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, LogEntry, Measuring } from '../../../src/client/client.ts';
 import { between, type Random } from '../../../test/support/random.ts';
-import { type Made, sumOf } from './manager.ts';
+import { type RequestCounts, sumOf } from './manager.ts';
 import { sendHeartbeats } from './party.ts';
 
 /** The number of progress reports for each part. */
@@ -36,7 +36,7 @@ interface FactOfPart extends WorkflowKey {
 
 export class Worker {
   /** The request counts, by job id. */
-  readonly ledger = new Map<string, Made>();
+  readonly ledger = new Map<string, RequestCounts>();
   readonly #options: WorkerOptions;
   readonly #latencies: Measuring;
   /** How many requests each workflow asks for. */
@@ -81,7 +81,7 @@ export class Worker {
   async #load(place: WorkflowKey, requests: number): Promise<void> {
     const { name: worker_id, quorate, random, signal } = this.#options;
     const part = { ...place, worker_id };
-    let made: Made = { completed: 0, failed: 0 };
+    let made: RequestCounts = { completed: 0, failed: 0 };
     for (let sequence = 1; sequence <= STEPS; sequence++) {
       await pause(between(random, STEP_MS.least, STEP_MS.most), undefined, { signal });
       const due = Math.round((requests * sequence) / STEPS);
@@ -93,7 +93,7 @@ export class Worker {
     await quorate.propose('record_sub_workflow_result', { ...part, result: made }, { signal });
   }
 
-  #send(job_id: string, count: number): Made {
+  #send(job_id: string, count: number): RequestCounts {
     const { random } = this.#options;
     let failed = 0;
     for (let request = 0; request < count; request++) {
@@ -103,7 +103,7 @@ export class Worker {
     return { completed: count - failed, failed };
   }
 
-  #note(job_id: string, made: Made): void {
+  #note(job_id: string, made: RequestCounts): void {
     const before = this.ledger.get(job_id) ?? { completed: 0, failed: 0 };
     this.ledger.set(job_id, sumOf([before, made]));
   }

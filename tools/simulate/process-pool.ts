@@ -12,7 +12,7 @@ export interface SeedRequest {
 
 export interface SeedResponse {
   readonly seed: number;
-  readonly ran: RunResult;
+  readonly result: RunResult;
 }
 
 /** A failed seed. `how` describes a hang or a crash, and is undefined for a violated invariant. */
@@ -26,7 +26,7 @@ export interface Work {
   readonly wanted: Wanted;
   readonly seeds: Iterator<number, void>;
   readonly processes: number;
-  readonly onRan: (ran: RunResult) => void;
+  readonly onResult: (result: RunResult) => void;
 }
 
 /** A seed counts as hung after this time. It normally takes a second or two. */
@@ -38,7 +38,7 @@ export function runSeeds({
   wanted,
   seeds,
   processes,
-  onRan,
+  onResult,
 }: Work): Promise<SeedFailure | void> {
   return new Promise((resolve) => {
     const pool: ChildProcess[] = [];
@@ -69,9 +69,9 @@ export function runSeeds({
         working -= 1;
         if (working === 0) resolve();
       };
-      child.on('message', ({ ran }: SeedResponse) => {
-        onRan(ran);
-        if (ran.isBroken) end({ seed, how: undefined });
+      child.on('message', ({ result }: SeedResponse) => {
+        onResult(result);
+        if (result.isBroken) end({ seed, how: undefined });
         else next();
       });
       child.once('exit', (code) => end({ seed, how: `its process ended with ${code}` }));

@@ -2,21 +2,21 @@
 import type { Begin } from '../../test/support/faults/nemesis.ts';
 
 /** Called before a fault starts. The returned function is called when the fault ends or fails to start. */
-export type Notice = (name: string, nodes: readonly string[]) => () => void;
+export type FaultListener = (name: string, nodes: readonly string[]) => () => void;
 
-export function noticed(
+export function observeFaults(
   begins: Readonly<Record<string, Begin>>,
-  notice: Notice,
+  listener: FaultListener,
 ): Readonly<Record<string, Begin>> {
   const some = Object.entries(begins).map(
-    ([name, begin]) => [name, noticedOne(name, begin, notice)] as const,
+    ([name, begin]) => [name, observeFault(name, begin, listener)] as const,
   );
   return Object.fromEntries(some);
 }
 
-function noticedOne(name: string, begin: Begin, notice: Notice): Begin {
+function observeFault(name: string, begin: Begin, listener: FaultListener): Begin {
   return async (...nodes) => {
-    const over = notice(name, nodes);
+    const over = listener(name, nodes);
     try {
       const end = await begin(...nodes);
       return async () => {

@@ -13,7 +13,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Door } from './door.ts';
+import type { CommandSender } from './command-sender.ts';
 import type { Fleet, Worker, WorkerClass } from './fleet.ts';
 import { type Answer, factsOf, type Json } from './ledger.ts';
 import type { Share } from './share.ts';
@@ -27,8 +27,8 @@ const EXTEND_BATCH_MAX = 1000;
 /** How long a worker pauses after an empty claim, so that others of its class can poll. */
 const EMPTY_PAUSE_MS = 200;
 
-export interface CrewOptions {
-  readonly door: Door;
+export interface WorkerPoolOptions {
+  readonly sender: CommandSender;
   readonly fleet: Fleet;
   readonly tasks: ReadonlyMap<string, Task>;
   /** The maximum number of concurrent long polls. */
@@ -46,14 +46,14 @@ interface Grant {
   readonly token: number;
 }
 
-export class Crew {
+export class WorkerPool {
   /** The number of tasks that were abandoned on purpose. */
   vanished = 0;
   /** The number of commands that were refused because the lease had expired. */
   outlived = 0;
   /** The number of claimed tasks that did not fit their worker and were released. */
   released = 0;
-  readonly #options: CrewOptions;
+  readonly #options: WorkerPoolOptions;
   readonly #grants = new Map<string, Grant>();
   readonly #abandoned = new Set<string>();
   readonly #tasks = new Set<Promise<void>>();
@@ -62,7 +62,7 @@ export class Crew {
   #turn = 0;
   #loops: Promise<unknown> | undefined;
 
-  constructor(options: CrewOptions) {
+  constructor(options: WorkerPoolOptions) {
     this.#options = options;
     this.#signal = AbortSignal.any([options.signal, this.#leaving.signal]);
     setMaxListeners(0, this.#signal);
@@ -119,9 +119,9 @@ export class Crew {
   }
 
   async #claim(worker: Worker): Promise<void> {
-    const { door, leaseSeconds } = this.#options;
+    const { sender, leaseSeconds } = this.#options;
     worker.isClaiming = true;
-    const answer = await door.command({
+    const answer = await sender.command({
       path: '/v1/work/claim',
       type: 'claim_work',
       body: {
@@ -145,12 +145,12 @@ export class Crew {
   }
 
   async #work(worker: Worker, grant: Grant): Promise<void> {
-    const { tasks, door } = this.#options;
+    const { tasks, sender } = this.#options;
     const task = tasks.get(grant.work_id);
     if (task === undefined) throw new Error(`claimed ${grant.work_id}, which nobody added`);
     if (!worker.take(task)) {
       this.released += 1;
-      await this.#send(door, grant, 'release');
+      await this.#send(sender, grant, 'release');
       return;
     }
     this.#grants.set(grant.work_id, grant);
@@ -160,7 +160,7 @@ export class Crew {
   }
 
   async #hold(task: Task, grant: Grant): Promise<void> {
-    const { door, runs, vanishing, leaseSeconds } = this.#options;
+    const { sender, runs, vanishing, leaseSeconds } = this.#options;
     if (vanishing(task.name) && !this.#abandoned.has(task.name)) {
       this.#abandoned.add(task.name);
       this.vanished += 1;
@@ -169,10 +169,10 @@ export class Crew {
       await this.#pause(leaseSeconds * 1000);
       return;
     }
-    if (!(await this.#send(door, grant, 'start'))) return;
+    if (!(await this.#send(sender, grant, 'start'))) return;
     await this.#runFor(runs(task));
     if (task.phase === 'Failed') await this.#fail(task, grant);
-    else await this.#send(door, grant, 'complete', { result: { ran_seconds: task.ran } });
+    else await this.#send(sender, grant, 'complete', { result: { ran_seconds: task.ran } });
   }
 
   /**
@@ -188,12 +188,17 @@ export class Crew {
   #fail(task: Task, grant: Grant): Promise<boolean> {
     const retryable = task.qos === 'BE';
     const about = { error: `ended as ${task.phase} in the trace`, retryable, delay_seconds: 0 };
-    return this.#send(this.#options.door, grant, 'fail', about);
+    return this.#send(this.#options.sender, grant, 'fail', about);
   }
 
   /** Sends a command about a claimed task. Returns false if the lease was lost. */
-  async #send(door: Door, { work_id, token }: Grant, verb: Verb, about?: Json): Promise<boolean> {
-    const answer: Answer = await door.command({
+  async #send(
+    sender: CommandSender,
+    { work_id, token }: Grant,
+    verb: Verb,
+    about?: Json,
+  ): Promise<boolean> {
+    const answer: Answer = await sender.command({
       type: `${verb}_work`,
       body: { work_id, token, ...about },
     });
@@ -216,8 +221,8 @@ export class Crew {
   }
 
   async #extend(items: readonly Grant[]): Promise<void> {
-    const { door } = this.#options;
-    await door.command({ type: 'extend_work', body: { items } });
+    const { sender } = this.#options;
+    await sender.command({ type: 'extend_work', body: { items } });
   }
 
   #drop({ work_id, token }: Grant): void {

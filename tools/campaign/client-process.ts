@@ -1,11 +1,11 @@
 /** The child process that runs the clients, until its parent sends `stop` or disconnects. */
 import { Clients } from '../../test/support/linearizability/clients.ts';
 import { Recorder } from '../../test/support/linearizability/history.ts';
-import type { CrowdOptions, FromCrowd, ToCrowd } from './crowd.ts';
+import type { ClientPoolOptions, ChildMessage, ParentMessage } from './client-pool.ts';
 
 const REPORT_MS = 250;
 
-const options = JSON.parse(process.argv[2] ?? '') as CrowdOptions;
+const options = JSON.parse(process.argv[2] ?? '') as ClientPoolOptions;
 let urls: readonly string[] = [];
 
 const recorder = await Recorder.open(options.history);
@@ -16,12 +16,12 @@ const reportTimer = setInterval(
 );
 
 process.on('disconnect', () => process.exit());
-process.on('message', (message: ToCrowd) => {
+process.on('message', (message: ParentMessage) => {
   if (message.kind === 'urls') ({ urls } = message);
   else void stop();
 });
 
-function sendToParent(message: FromCrowd): void {
+function sendToParent(message: ChildMessage): void {
   process.send?.(message);
 }
 

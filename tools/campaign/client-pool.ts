@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { Tally } from '../../test/support/linearizability/clients.ts';
 
-export interface CrowdOptions {
+export interface ClientPoolOptions {
   readonly seed: number;
   readonly clients: number;
   readonly objects: number;
@@ -20,17 +20,17 @@ export interface CrowdOptions {
 }
 
 /** A message to the child process. A URL that is repeated in `urls` gets more requests. */
-export type ToCrowd =
+export type ParentMessage =
   { readonly kind: 'urls'; readonly urls: readonly string[] } | { readonly kind: 'stop' };
 
-export type FromCrowd =
+export type ChildMessage =
   | { readonly kind: 'tally'; readonly tally: Tally }
   | { readonly kind: 'over'; readonly failure: string | undefined };
 
 /** How often the node URLs are checked for changes. */
 const POLL_MS = 50;
 
-export class Crowd {
+export class ClientPool {
   readonly #child: ChildProcess;
   readonly #pollTimer: NodeJS.Timeout;
   /** Resolves when the clients have stopped, with an error message if they failed. */
@@ -38,13 +38,13 @@ export class Crowd {
   #tally: Tally = { answered: 0, open: 0, nothing: new Map() };
   #sentUrls = '';
 
-  constructor(options: CrowdOptions, urls: () => readonly string[]) {
-    this.#child = fork(join(import.meta.dirname, 'crowd-process.ts'), [JSON.stringify(options)], {
+  constructor(options: ClientPoolOptions, urls: () => readonly string[]) {
+    this.#child = fork(join(import.meta.dirname, 'client-process.ts'), [JSON.stringify(options)], {
       execArgv: ['--import', 'tsx'],
       serialization: 'advanced',
     });
     this.#stopped = new Promise((resolve) => {
-      this.#child.on('message', (message: FromCrowd) => {
+      this.#child.on('message', (message: ChildMessage) => {
         if (message.kind === 'tally') this.#tally = message.tally;
         else resolve(message.failure);
       });
@@ -74,7 +74,7 @@ export class Crowd {
     this.#send({ kind: 'urls', urls });
   }
 
-  #send(message: ToCrowd): void {
+  #send(message: ParentMessage): void {
     if (this.#child.connected) this.#child.send(message);
   }
 }

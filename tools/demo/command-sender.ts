@@ -12,8 +12,6 @@ import {
 import type { Answer, Json, Ledger } from './ledger.ts';
 import type { Party, Tokens } from '../../test/support/processes/tokens.ts';
 
-export type { Json };
-
 export interface CommandRequest {
   /** The name of the command. */
   readonly type: string;
@@ -33,7 +31,7 @@ interface Watch {
   readonly applied: (at: number) => void;
 }
 
-export interface DoorOptions {
+export interface CommandSenderOptions {
   readonly urls: readonly string[];
   readonly tokens: Tokens;
   readonly ledger: Ledger;
@@ -42,14 +40,14 @@ export interface DoorOptions {
   readonly environment?: ConnectOptions['environment'];
 }
 
-export class Door {
-  readonly #options: DoorOptions;
+export class CommandSender {
+  readonly #options: CommandSenderOptions;
   readonly #clients = new Map<string, Client>();
   #commands = 0;
   #answered = 0;
   #watch: Watch | undefined;
 
-  constructor(options: DoorOptions) {
+  constructor(options: CommandSenderOptions) {
     this.#options = options;
   }
 

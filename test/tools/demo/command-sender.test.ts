@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { Door } from '../../../tools/demo/door.ts';
+import { CommandSender } from '../../../tools/demo/command-sender.ts';
 import { Ledger } from '../../../tools/demo/ledger.ts';
 import { generateTokens } from '../../support/processes/tokens.ts';
 
@@ -24,24 +24,27 @@ async function served(answering: Answering): Promise<string> {
 
 const TOKENS = generateTokens();
 
-function doorTo(...urls: readonly string[]): { readonly door: Door; readonly ledger: Ledger } {
+function doorTo(...urls: readonly string[]): {
+  readonly sender: CommandSender;
+  readonly ledger: Ledger;
+} {
   const ledger = new Ledger();
   const stopping = new AbortController();
   onTestFinished(() => stopping.abort());
   // These servers speak HTTP only.
   const options = { urls, tokens: TOKENS, ledger, signal: stopping.signal, environment: { fetch } };
-  return { door: new Door(options), ledger };
+  return { sender: new CommandSender(options), ledger };
 }
 
 const ASK = { type: 'add_work', body: { work_id: 'w' } };
 
 test('a command that a node hung up on is in flight until the next node answers', async () => {
   const dying = await served((_request, response) => void response.destroy());
-  const { door, ledger } = doorTo(dying, await served(APPLIED));
-  const answer = door.command(ASK);
-  expect(door.inFlight).toBe(1);
+  const { sender, ledger } = doorTo(dying, await served(APPLIED));
+  const answer = sender.command(ASK);
+  expect(sender.inFlight).toBe(1);
   expect(await answer).toMatchObject({ isRefused: false, body: { index: 7 } });
-  expect([door.inFlight, ledger.size]).toEqual([0, 1]);
+  expect([sender.inFlight, ledger.size]).toEqual([0, 1]);
 });
 
 test('commands begin at each node in turn, each party with its own token', async () => {
@@ -51,10 +54,10 @@ test('commands begin at each node in turn, each party with its own token', async
       asked.push(`${name} ${request.headers.authorization}`);
       APPLIED(request, response);
     });
-  const { door } = doorTo(await named('a'), await named('b'));
-  await door.command(ASK);
-  await door.command({ ...ASK, by: 'feeder' });
-  await door.command(ASK);
+  const { sender } = doorTo(await named('a'), await named('b'));
+  await sender.command(ASK);
+  await sender.command({ ...ASK, by: 'feeder' });
+  await sender.command(ASK);
   const { workers, feeder } = TOKENS;
   expect(asked).toEqual([`a Bearer ${workers}`, `b Bearer ${feeder}`, `a Bearer ${workers}`]);
 });
@@ -65,9 +68,9 @@ test('a command is proposed by its name, unless it has a route of its own', asyn
     paths.push(request.url);
     APPLIED(request, response);
   });
-  const { door } = doorTo(url);
-  await door.command(ASK);
-  await door.command({ ...ASK, path: '/v1/work/claim' });
+  const { sender } = doorTo(url);
+  await sender.command(ASK);
+  await sender.command({ ...ASK, path: '/v1/work/claim' });
   expect(paths).toEqual(['/v1/commands', '/v1/work/claim']);
 });
 
@@ -76,8 +79,8 @@ test('a refusal is returned, not thrown', async () => {
     response.statusCode = 409;
     response.end(JSON.stringify({ code: 'stale-token', detail: 'bob holds w', index: 8 }));
   });
-  const { door, ledger } = doorTo(url);
-  expect(await door.command(ASK)).toMatchObject({ isRefused: true, body: { index: 8 } });
+  const { sender, ledger } = doorTo(url);
+  expect(await sender.command(ASK)).toMatchObject({ isRefused: true, body: { index: 8 } });
   expect([ledger.refused, ledger.size]).toEqual([1, 1]);
 });
 
@@ -87,14 +90,14 @@ test('appliedAfter ignores commands that were sent earlier', async () => {
     if (waiting.length === 0) waiting.push(response);
     else APPLIED(request, response);
   });
-  const { door } = doorTo(url);
-  const early = door.command(ASK);
+  const { sender } = doorTo(url);
+  const early = sender.command(ASK);
   while (waiting.length === 0) await new Promise((resolve) => setImmediate(resolve));
   const since = performance.now();
-  const applied = door.appliedAfter(since);
+  const applied = sender.appliedAfter(since);
   waiting[0]!.end(JSON.stringify({ index: 6, term: 1, outcome: 'applied', facts: [] }));
   await early;
   const told = performance.now();
-  await door.command(ASK);
+  await sender.command(ASK);
   expect(await applied).toBeGreaterThanOrEqual(told);
 });

@@ -1,4 +1,4 @@
-/** Everybody in a run: nodes, gates, managers and workers, each with a token of its own, and the receiver of callbacks. */
+/** Starts and stops the nodes, gates, managers, workers and callback receiver of the jobs demo. */
 import { setMaxListeners } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,15 +15,15 @@ import { Worker } from './worker.ts';
 
 const NODES = 3;
 const MANAGERS = 3;
-/** Of each datacenter. */
+/** The number of workers in each datacenter. */
 export const WORKERS = 2;
 export const DATACENTERS: readonly string[] = ['east', 'west', 'north', 'south'];
-/** Reads, and changes nothing. */
+/** The actor with the reader role. */
 const WATCHER = 'watcher';
 /** A busy machine may take long to find another leader. */
 const TIMEOUT_MS = 120_000;
 
-export interface CastOptions {
+export interface DeploymentOptions {
   readonly gates: number;
   readonly datacenters: number;
   readonly seed: number;
@@ -38,7 +38,7 @@ function numbered(prefix: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, place) => `${prefix}-${place + 1}`);
 }
 
-function partsOf({ gates, datacenters }: CastOptions): readonly PartName[] {
+function partsOf({ gates, datacenters }: DeploymentOptions): readonly PartName[] {
   const inside = (datacenter: string): readonly PartName[] => [
     ...numbered(`manager-${datacenter}`, MANAGERS).map(
       (name) => ({ kind: 'manager', name, datacenter }) as const,
@@ -53,16 +53,15 @@ function partsOf({ gates, datacenters }: CastOptions): readonly PartName[] {
   ];
 }
 
-/** What is there before anybody starts. */
 interface Props {
   readonly directory: string;
   readonly cluster: ClusterProcesses;
   readonly receiver: Receiver;
-  /** By name. */
+  /** The access tokens, by actor. */
   readonly tokens: ReadonlyMap<string, string>;
 }
 
-export class Cast {
+export class Deployment {
   readonly directory: string;
   readonly cluster: ClusterProcesses;
   readonly receiver: Receiver;
@@ -71,21 +70,21 @@ export class Cast {
   workers: readonly Worker[] = [];
   /** Rejects when a worker fails. */
   working: Promise<unknown> = Promise.resolve();
-  readonly #options: CastOptions;
+  readonly #options: DeploymentOptions;
   readonly #tokens: ReadonlyMap<string, string>;
   #started: readonly Promise<PartyProcess>[] = [];
 
-  private constructor(options: CastOptions, { directory, cluster, receiver, tokens }: Props) {
+  private constructor(options: DeploymentOptions, { directory, cluster, receiver, tokens }: Props) {
     this.#options = options;
     this.directory = directory;
     this.cluster = cluster;
     this.receiver = receiver;
     this.#tokens = tokens;
-    // Every request and every pause of the workers listens to it.
+    // Every request and timer of the workers adds a listener.
     setMaxListeners(0, this.stopping.signal);
   }
 
-  static async open(options: CastOptions): Promise<Cast> {
+  static async open(options: DeploymentOptions): Promise<Deployment> {
     const directory = await mkdtemp(join(tmpdir(), 'quorate-demo-'));
     const names = [WATCHER, ...partsOf(options).map(({ name }) => name)];
     const tokens = new Map(names.map((name) => [name, generateToken()]));
@@ -96,23 +95,23 @@ export class Cast {
       [...tokens].map(([actor, token]) => ({ actor, role: roleOf(actor), token })),
     );
     const cluster = await planDemoCluster(directory, NODES, tokensFile);
-    return new Cast(options, { directory, cluster, receiver: await Receiver.open(), tokens });
+    return new Deployment(options, { directory, cluster, receiver: await Receiver.open(), tokens });
   }
 
-  /** A client that only reads. @param urls the nodes that it asks */
+  /** Returns a read-only client for these nodes. */
   watcher(urls = this.cluster.urls): Client {
     return this.#clientOf(WATCHER, urls);
   }
 
   async startParties(): Promise<void> {
-    // Nothing is started any more that nobody would stop.
+    // Start no process after shutdown has begun, because it would be left running.
     this.stopping.signal.throwIfAborted();
     const parts = partsOf(this.#options);
     this.workers = parts.flatMap((part, place) =>
       part.kind === 'worker' ? [this.#worker(part.name, part.datacenter, place)] : [],
     );
     this.working = Promise.all(this.workers.map((worker) => worker.run()));
-    // A fault shows where it is awaited; until then it must not end the process.
+    // Prevent an unhandled rejection until the promise is awaited.
     this.working.catch(() => undefined);
     const { urls } = this.cluster;
     this.#started = parts.flatMap((part) =>
@@ -125,7 +124,7 @@ export class Cast {
   async endParties(): Promise<void> {
     await Promise.all(this.workers.map((worker) => worker.finish()));
     this.stopping.abort();
-    // Some may still be starting. One that never started has said so already.
+    // Wait for processes that are still starting. Failed starts have already been reported.
     const started = await Promise.allSettled(this.#started);
     for (const party of started) if (party.status === 'fulfilled') await party.value.kill();
     await this.working.catch(() => undefined);
