@@ -7,7 +7,12 @@ import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
 import type { ClusterProcesses } from '../support/processes/cluster-processes.ts';
 import { until } from '../support/condition.ts';
 import { programIn, quorate } from '../support/processes/quorate-command.ts';
-import { RELEASED, releasedBuild, SECOND_RELEASE } from '../support/releases/released-build.ts';
+import {
+  RELEASED,
+  releasedBuild,
+  SECOND_RELEASE,
+  THIRD_RELEASE,
+} from '../support/releases/released-build.ts';
 import { Writers } from './writers.ts';
 
 const IDS = ['a', 'b', 'c'] as const;
@@ -222,3 +227,26 @@ test.each(RELEASES)(
     await cluster.agreed();
   },
 );
+
+test('nodes of 0.3.0 and of this build share a log, whichever leads, and one can go back', async () => {
+  const upgraded = await Upgraded.found(THIRD_RELEASE);
+  const { cluster } = upgraded;
+  const writers = new Writers(CLIENTS, () => upgraded.urls);
+  await upgraded.replace('a', 'today');
+  for (const to of ['b', 'a']) {
+    await cluster.change('a', '/v1/raft/transfer', { to });
+    await until(`${to} leads`, async () => (await cluster.leader()) === to);
+    await writers.advance();
+    await cluster.client(to).cluster.snapshot();
+  }
+  await upgraded.replace('b', 'today');
+  await upgraded.replace('a', 'released');
+  await writers.advance();
+  await writers.stop();
+
+  await cluster.agreed();
+  for (const url of upgraded.urls) {
+    expect(await connect(url).cluster.status()).toMatchObject({ rules_version: 3, set_aside: [] });
+    expect(await workIdsAt(url)).toEqual(new Set(writers.written));
+  }
+});
