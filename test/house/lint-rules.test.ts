@@ -119,9 +119,9 @@ const PLANTED: readonly Planted[] = [
     rule: 'no-restricted-properties',
   },
   {
-    what: 'a cycle of imports',
+    what: 'a cycle of imports, even of a type',
     file: 'src/api/cycle.ts',
-    source: `import { b } from './cycle-b.ts';\nexport const a = (): unknown => b;\n`,
+    source: `import type { b } from './cycle-b.ts';\nexport const a = (c: typeof b): unknown => c;\n`,
     rule: 'no-cycle',
   },
   {
