@@ -4,6 +4,7 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { lacks } from '../support/processes/machine-permits.ts';
 import { readStamp } from '../../src/log/format/frame.ts';
 import type { HardState } from '../../src/log/store/hard-state.ts';
 import { Log } from '../../src/log/log.ts';
@@ -432,7 +433,7 @@ describe('I9: closing', () => {
     await log.close();
   });
 
-  test('leaves no timer, no handle and no open file', async () => {
+  test.skipIf(lacks('/proc'))('leaves no timer, no handle and no open file', async () => {
     const clock = new CountingClock();
     const directory = await temporaryDirectory();
     const log = await openedLog(directory, { clock });
