@@ -17,6 +17,7 @@ import type { RecordedEntry } from '../../src/protocols/group/history.ts';
 import { SoloEngine } from '../../src/protocols/solo/solo-engine.ts';
 import { yieldTurn } from '../../src/base/real-clock.ts';
 import { framesOf, optionsFor, temporaryDirectory } from '../support/log/fixtures.ts';
+import { expectAsDeclared } from '../projections/declarations.ts';
 import { VirtualClock } from '../support/virtual-clock.ts';
 import {
   type Expected,
@@ -153,6 +154,12 @@ function goldenSuite(name: string, find: () => Promise<string>): void {
           throw new Error(`entry ${entry.index}, ${entry.type}, is decided otherwise`);
       }
       expect(standing(machine, golden.expected)).toEqual(stated(golden.expected));
+    });
+
+    test('its facts and rows match their declarations', () => {
+      const machine = new StateMachine({ projections: MAIN_PROJECTIONS });
+      for (const frame of golden.frames)
+        expectAsDeclared(MAIN_PROJECTIONS, machine.apply(decodeEntry(frame)));
     });
 
     test('I3: its recorded outcomes fold to the same state', () => {

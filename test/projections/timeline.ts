@@ -12,6 +12,7 @@ import { compareKeys, type IndexKey } from '../../src/projections/tables/ordered
 import type { Fact, Outcome } from '../../src/projections/state-machine/outcome.ts';
 import type { IndexDefinition } from '../../src/projections/tables/row-index.ts';
 import type { Table } from '../../src/projections/tables/table.ts';
+import { expectAsDeclared } from './declarations.ts';
 
 /** Any Tuesday; only differences matter. */
 export const START = 1_700_000_000_000;
@@ -45,7 +46,9 @@ export class Timeline {
   }
 
   append(entry: Entry): Outcome {
-    const { outcome, outcomeBytes } = this.machine.apply(entry);
+    const applied = this.machine.apply(entry);
+    expectAsDeclared(this.#options.projections, applied);
+    const { outcome, outcomeBytes } = applied;
     this.entries.push(entry);
     this.outcomeBytes.push(outcomeBytes);
     return outcome;

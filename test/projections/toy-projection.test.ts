@@ -19,6 +19,7 @@ import {
   type ReadonlyTables,
   type RuleContext,
 } from '../../src/projections/state-machine/projection.ts';
+import { fact, type FactOf } from '../../src/projections/state-machine/facts.ts';
 import { MAIN_PROJECTIONS } from '../../src/projections/registry.ts';
 import { defineTable } from '../../src/projections/tables/define-table.ts';
 import { expectDerivedFromRows, factsOf, stateOf, Timeline } from './timeline.ts';
@@ -52,15 +53,11 @@ const NOTES = defineTable({
 // looks at the tables and at the moment of its entry, never at a clock; it emits facts, or refuses. What
 // it emitted before a refusal is taken back.
 
-type Facts =
-  | {
-      readonly type: 'note_put';
-      readonly id: string;
-      readonly text: string;
-      readonly author: string;
-      readonly expires_at: number;
-    }
-  | { readonly type: 'note_removed'; readonly id: string };
+const FACTS = {
+  note_put: fact('A note was put on the board.', NOTES.schema.omit({ changed_index: true }).shape),
+  note_removed: fact('A note was removed, or expired.', { id: NOTES.schema.shape.id }),
+};
+type Facts = FactOf<typeof FACTS>;
 
 const ID = z.string().regex(/^[a-z0-9-]{1,64}$/);
 const putSchema = z.object({
@@ -137,7 +134,7 @@ function expired(tables: ReadonlyTables, at: number): readonly string[] {
 
 // 5. The projection, and its line in `registry.ts`
 
-const notes = projection<Facts>({
+const notes = projection({
   name: 'notes',
   summary: 'A board of notes that disappear when their time is over.',
   tables: [NOTES],
@@ -164,6 +161,7 @@ const notes = projection<Facts>({
       decide: expire,
     }),
   },
+  facts: FACTS,
   folds,
   due,
 });

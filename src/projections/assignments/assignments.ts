@@ -259,7 +259,7 @@ function assignmentChanged(tables: ReadonlyTables, data: { readonly job_id: stri
   return tables.of(ASSIGNMENTS).get(data.job_id)?.changed_index ?? 0;
 }
 
-export const assignments = projection<Facts>({
+export const assignments = projection({
   name: 'assignments',
   summary: 'The assignment of jobs to nodes.',
   tables: [ASSIGNMENTS, PLACEMENTS],

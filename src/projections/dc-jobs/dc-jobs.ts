@@ -234,7 +234,7 @@ function remove(tables: WritableTables, place: DcJobKey): void {
   tables.of(DC_JOBS).remove(dcJobKey(place));
 }
 
-export const dcJobs = projection<Facts>({
+export const dcJobs = projection({
   name: 'dc_jobs',
   summary:
     'Jobs inside a datacenter, with their leaders, their workflows and the reports of workers.',

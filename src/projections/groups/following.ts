@@ -70,7 +70,7 @@ function recordChanges(ctx: RuleContext, changes: readonly FleetChange[]): undef
 
 const DUTY = { origin: 'duty', traffic: 'control', whenFull: 'accept', since: 3 } as const;
 
-export const following = projection<FleetChangeRecorded>({
+export const following = projection({
   name: 'following',
   summary:
     'Changes that a group copies from `main`: of the fleet, and of the job whose parts it has.',

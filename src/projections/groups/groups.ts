@@ -248,7 +248,7 @@ function groupSchema(votersMax: number, seal_after_seconds: z.ZodOptional<z.ZodT
 const OPERATORS = { role: 'operator', traffic: 'dispatch' } as const;
 const ENGINES = { origin: 'engine', role: 'admin', traffic: 'control' } as const;
 
-export const groups = projection<Facts>({
+export const groups = projection({
   name: 'groups',
   summary: 'The groups besides `main`, with their members and their ends.',
   tables: [GROUPS, SEALED_LOGS, GROUP_SUMMARIES],

@@ -42,7 +42,7 @@ function closed(tables: ReadonlyTables): Refusal | undefined {
   return refuse('sealed', `the group was sealed at entry ${sealed_index}`, { sealed_index });
 }
 
-export const seal = projection<LogSealed>({
+export const seal = projection({
   name: 'seal',
   summary: 'The end of the log of a group.',
   tables: [SEAL],

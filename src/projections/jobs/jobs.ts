@@ -183,7 +183,7 @@ const folds: FoldsOf<Facts> = {
   },
 };
 
-export const jobs = projection<Facts>({
+export const jobs = projection({
   name: 'jobs',
   summary: 'Jobs across datacenters, with their leaders and their managers in each datacenter.',
   tables: [JOBS, JOB_CLAIMS, DC_RESULTS, WORKFLOW_DC_RESULTS, GATES],

@@ -320,7 +320,7 @@ function copyForUpdate(tables: WritableTables, name: string): ReturnType<typeof 
   return copyLockRow(row);
 }
 
-export const locks = projection<Facts>({
+export const locks = projection({
   name: 'locks',
   summary: 'Named locks with a lease and a fencing token.',
   tables: [LOCKS, LOCK_WAITERS],

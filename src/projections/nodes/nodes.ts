@@ -330,7 +330,7 @@ export function createNodesProjection(onGone: OnGone): Projection {
       return undefined;
     },
   });
-  return projection<Facts>({
+  return projection({
     name: 'nodes',
     summary: 'The nodes of the fleet, with their resources and states.',
     tables: [NODES, FLEET_CHANGES],

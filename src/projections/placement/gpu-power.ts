@@ -210,7 +210,7 @@ function endsWord(model: string, length: number): boolean {
   return !/^[0-9A-Za-z]{2}$/.test(model.slice(length - 1, length + 1));
 }
 
-export const gpuPowers = projection<Facts>({
+export const gpuPowers = projection({
   name: 'gpu-power',
   summary: 'The power of GPU models, relative to an H100.',
   tables: [GPU_POWER],

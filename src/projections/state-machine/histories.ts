@@ -169,7 +169,7 @@ function begin(ctx: RuleContext, { history, base, after }: z.output<typeof BEGIN
   return undefined;
 }
 
-export const histories = projection<HistoryBegun>({
+export const histories = projection({
   name: 'histories',
   summary:
     'The histories of the log. A new one begins when the log is restored from an older copy.',

@@ -16,7 +16,7 @@
  */
 import type { z } from 'zod';
 import type { Traffic } from '../../log/format/traffic.ts';
-import type { FactDeclarations } from './facts.ts';
+import type { FactDeclarations, FactOf } from './facts.ts';
 import type { Fact, Refusal, RefusalReason } from './outcome.ts';
 import type { ReadonlyTable, TableDefinition, WritableTable } from '../tables/table.ts';
 import type { TermStart } from './term-start.ts';
@@ -151,7 +151,7 @@ export interface Projection {
   readonly summary: string;
   readonly tables: readonly TableDefinition<unknown>[];
   readonly commands: Readonly<Record<string, CommandRule>>;
-  readonly facts?: FactDeclarations;
+  readonly facts: FactDeclarations;
   readonly folds: Readonly<Record<string, Fold>>;
   readonly due: (tables: ReadonlyTables, moment: Moment) => Due;
   /**
@@ -215,14 +215,14 @@ export function command<Schema extends z.ZodType>(spec: CommandSpec<Schema>): Co
   return declared as unknown as CommandRule;
 }
 
-interface ProjectionSpec<Facts extends Fact> {
+interface ProjectionSpec<Declared extends FactDeclarations> {
   readonly name: string;
   readonly summary: string;
   // Each table has its own row type, which is recovered by using the definition as a typed key.
   readonly tables: readonly TableDefinition<never>[];
   readonly commands: Readonly<Record<string, CommandRule>>;
-  readonly facts?: FactDeclarations;
-  readonly folds: FoldsOf<Facts>;
+  readonly facts: Declared;
+  readonly folds: NoInfer<FoldsOf<Extract<FactOf<Declared>, Fact>>>;
   readonly due?: (tables: ReadonlyTables, moment: Moment) => Due;
   readonly closed?: (tables: ReadonlyTables) => Refusal | undefined;
   readonly held?: (tables: ReadonlyTables, moment: Moment) => number | undefined;
@@ -230,8 +230,10 @@ interface ProjectionSpec<Facts extends Fact> {
   readonly refusals?: Readonly<Record<string, RefusalReason>>;
 }
 
-/** Declares a projection. `Facts` is the union of its facts, and each fact type needs a fold. */
-export function projection<Facts extends Fact>(spec: ProjectionSpec<Facts>): Projection {
+/** Declares a projection. The compiler requires one fold for each of its facts. */
+export function projection<Declared extends FactDeclarations>(
+  spec: ProjectionSpec<Declared>,
+): Projection {
   const declared = { due: () => NOTHING_DUE, ...spec };
   // The cast is safe because folds are selected by fact type, so each fold receives only its own facts.
   return declared as unknown as Projection;

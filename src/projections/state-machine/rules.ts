@@ -97,7 +97,7 @@ const MEMBERS = z.array(
   z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) }),
 );
 
-export const rules = projection<Facts>({
+export const rules = projection({
   name: 'rules',
   summary:
     'The rules version in force, the agreed roots of the state, and what the wall clock shows.',

@@ -337,7 +337,7 @@ function held(tables: ReadonlyTables, moment: Moment): number | undefined {
   return Number.isFinite(oldest) ? oldest : undefined;
 }
 
-export const sessions = projection<Facts>({
+export const sessions = projection({
   name: 'sessions',
   summary: 'Idempotency keys and client sessions, by which a repeated command is applied once.',
   tables: [KEYS, SESSIONS, SEQUENCES, CLIENT_SESSIONS, SLOTS],

@@ -143,7 +143,7 @@ function trim<Row>(tables: WritableTables, definition: TableDefinition<Row>, mos
   }
 }
 
-export const stats = projection<Flushed>({
+export const stats = projection({
   name: 'stats',
   summary: 'Measurements of jobs, in windows of a few seconds.',
   tables: [STATS_WINDOWS, STATS_SOURCES],

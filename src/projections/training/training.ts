@@ -267,7 +267,7 @@ const folds: FoldsOf<Facts> = {
     tables.of(TRAINING_THRESHOLDS).put(thresholds),
 };
 
-export const training = projection<Facts>({
+export const training = projection({
   name: 'training',
   summary: 'Games and ratings of training configurations, and the runs that they trigger.',
   tables: [TRAINING, TRAINING_THRESHOLDS],

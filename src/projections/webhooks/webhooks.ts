@@ -283,7 +283,7 @@ const folds: FoldsOf<Facts> = {
     announce(tables, { type: 'divergence', data }, moment),
 };
 
-export const webhooks = projection<Facts>({
+export const webhooks = projection({
   name: 'webhooks',
   summary: 'Receivers of events over HTTP, and the events that wait for them.',
   tables: [WEBHOOKS, OUTBOX],

@@ -325,7 +325,7 @@ const duties = {
   }),
 };
 
-export const workQueue = projection<Facts>({
+export const workQueue = projection({
   name: 'work-queue',
   summary: 'Work items with priorities, dependencies, leases and retries, in bounded queues.',
   tables: [

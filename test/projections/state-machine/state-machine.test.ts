@@ -6,6 +6,7 @@ import { StateMachine } from '../../../src/projections/state-machine/state-machi
 import { TOKEN_EPOCH } from '../../../src/projections/state-machine/token.ts';
 import type { Outcome } from '../../../src/projections/state-machine/outcome.ts';
 import { command, projection } from '../../../src/projections/state-machine/projection.ts';
+import { fact } from '../../../src/projections/state-machine/facts.ts';
 import { rules } from '../../../src/projections/state-machine/rules.ts';
 import { sessions } from '../../../src/projections/state-machine/sessions.ts';
 import { DEFECTS, tally, TALLIES } from '../../support/projections/tally.ts';
@@ -224,7 +225,7 @@ describe('a dry run', () => {
   test('sees log time, not a clock that runs behind it', () => {
     time.apply('add');
     const ask = { type: 'tell_time', data: {} };
-    const clock = projection<{ readonly type: 'told'; readonly at: number }>({
+    const clock = projection({
       name: 'clock',
       summary: '',
       tables: [],
@@ -239,6 +240,7 @@ describe('a dry run', () => {
           },
         }),
       },
+      facts: { told: fact('The time was read.', { at: z.int() }) },
       folds: { told: () => {} },
     });
     const machine = new StateMachine({ projections: [rules, sessions, clock] });

@@ -14,35 +14,27 @@ import {
   projection,
   type Projection,
 } from '../../../src/projections/state-machine/projection.ts';
+import { fact } from '../../../src/projections/state-machine/facts.ts';
 import { rules } from '../../../src/projections/state-machine/rules.ts';
 import {
   cutSnapshot,
   encodeSnapshot,
   restoreSnapshot,
 } from '../../../src/projections/state-machine/snapshot.ts';
-import type { TableDefinition } from '../../../src/projections/tables/table.ts';
+import { defineTable } from '../../../src/projections/tables/define-table.ts';
 import { stateOf, Timeline } from '../timeline.ts';
 
-interface NoteRow {
-  readonly name: string;
-  readonly text: string;
-  readonly colour: string;
-}
-
-interface TagRow {
-  readonly tag: string;
-}
-
+const NOTED = { noted: fact('A note was written.', { name: z.string() }) };
 const NOTE = { name: z.string(), text: z.string().default('') };
 
 /** Notes as the last release has them. */
-const OLD_NOTES: TableDefinition<Omit<NoteRow, 'colour'>> = {
+const OLD_NOTES = defineTable({
   name: 'notes',
   key: (row) => row.name,
-  columns: ['name', 'text'],
-};
+  columns: NOTE,
+});
 
-const oldNotes = projection<{ readonly type: 'noted'; readonly name: string }>({
+const oldNotes = projection({
   name: 'notes',
   summary: 'Notes.',
   tables: [OLD_NOTES],
@@ -57,6 +49,7 @@ const oldNotes = projection<{ readonly type: 'noted'; readonly name: string }>({
       },
     }),
   },
+  facts: NOTED,
   folds: {
     noted: (tables, { name }, { data }) =>
       tables.of(OLD_NOTES).put({ name, text: (data as { text: string }).text }),
@@ -64,21 +57,21 @@ const oldNotes = projection<{ readonly type: 'noted'; readonly name: string }>({
 });
 
 /** The same with a colour and tags, which came with version 2. */
-const NOTES: TableDefinition<NoteRow> = {
+const NOTES = defineTable({
   name: 'notes',
   key: (row) => row.name,
-  columns: ['name', 'text', 'colour'],
+  columns: { ...NOTE, colour: z.string() },
   later: { colour: { since: 2, before: 'white' } },
-};
+});
 
-const TAGS: TableDefinition<TagRow> = {
+const TAGS = defineTable({
   name: 'tags',
   key: (row) => row.tag,
-  columns: ['tag'],
+  columns: { tag: z.string() },
   since: 2,
-};
+});
 
-const notes = projection<{ readonly type: 'noted'; readonly name: string }>({
+const notes = projection({
   name: 'notes',
   summary: 'Notes.',
   tables: [NOTES],
@@ -94,6 +87,7 @@ const notes = projection<{ readonly type: 'noted'; readonly name: string }>({
       },
     }),
   },
+  facts: NOTED,
   folds: {
     noted: (tables, { name }, { data }) => {
       const { text, colour = 'white' } = data as { text: string; colour?: string };
@@ -102,7 +96,7 @@ const notes = projection<{ readonly type: 'noted'; readonly name: string }>({
   },
 });
 
-const tags = projection<{ readonly type: 'tagged'; readonly tag: string }>({
+const tags = projection({
   name: 'tags',
   summary: 'Tags.',
   tables: [TAGS],
@@ -118,6 +112,7 @@ const tags = projection<{ readonly type: 'tagged'; readonly tag: string }>({
       },
     }),
   },
+  facts: { tagged: fact('A tag was added.', TAGS.schema.shape) },
   folds: { tagged: (tables, { tag }) => tables.of(TAGS).put({ tag }) },
 });
 

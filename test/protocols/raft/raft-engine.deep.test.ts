@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { type Command, encodeCommand } from '../../../src/log/format/command.ts';
 import { command, projection } from '../../../src/projections/state-machine/projection.ts';
+import { fact } from '../../../src/projections/state-machine/facts.ts';
 import type { ProposalResponse } from '../../../src/protocols/group/proposal-response.ts';
 import { DivergenceError } from '../../../src/protocols/group/digest-check.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
@@ -29,7 +30,7 @@ function addMany(group: Group, count: number): Promise<void> {
 
 /** A rule that looks at something outside the log: what no rule may do. */
 function moody(mood: { bad: boolean }) {
-  return projection<{ readonly type: 'felt'; readonly mood: string }>({
+  return projection({
     name: 'moody',
     summary: 'Decides by its mood.',
     tables: [],
@@ -46,6 +47,7 @@ function moody(mood: { bad: boolean }) {
         },
       }),
     },
+    facts: { felt: fact('The mood was read.', { mood: z.string() }) },
     folds: { felt: () => undefined },
   });
 }

@@ -8,26 +8,23 @@ import {
   type Decision,
   projection,
 } from '../../../src/projections/state-machine/projection.ts';
-import type { TableDefinition } from '../../../src/projections/tables/table.ts';
+import { fact, type FactOf } from '../../../src/projections/state-machine/facts.ts';
+import { defineTable } from '../../../src/projections/tables/define-table.ts';
 
-export interface TallyRow {
-  readonly name: string;
-  readonly sum: number;
-  readonly changed_index: number;
-}
-
-export const TALLIES: TableDefinition<TallyRow> = {
+export const TALLIES = defineTable({
   name: 'tallies',
   key: (row) => row.name,
-  columns: ['name', 'sum', 'changed_index'],
+  columns: { name: z.string(), sum: z.int(), changed_index: z.int() },
   indexes: { by_sum: (row) => [[row.sum]] },
   counters: { sign: (row) => (row.sum < 0 ? 'negative' : undefined) },
-};
+});
 
-type Facts =
-  | { readonly type: 'tallied'; readonly name: string; readonly by: number }
-  | { readonly type: 'tally_cursed'; readonly name: string }
-  | { readonly type: 'tally_unwritable'; readonly how: unknown };
+const FACTS = {
+  tallied: fact('A sum changed.', { name: z.string(), by: z.int() }),
+  tally_cursed: fact('The fold of this fact throws.', { name: z.string() }),
+  tally_unwritable: fact('This fact cannot be encoded.', { how: z.unknown() }),
+};
+type Facts = FactOf<typeof FACTS>;
 
 const NAMED = { name: z.string().default('t'), by: z.int().default(1) };
 
@@ -38,7 +35,7 @@ function cyclicObject(): unknown {
   return ring;
 }
 
-export const tally = projection<Facts>({
+export const tally = projection({
   name: 'tally',
   summary: 'Counts.',
   tables: [TALLIES],
@@ -135,6 +132,7 @@ export const tally = projection<Facts>({
       },
     }),
   },
+  facts: FACTS,
   folds: {
     tallied: (tables, { name, by }, { index }) => {
       const sum = (tables.of(TALLIES).get(name)?.sum ?? 0) + by;

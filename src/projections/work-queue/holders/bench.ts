@@ -211,7 +211,7 @@ const folds: FoldsOf<Facts> = {
   node_failures_forgotten: (tables, { node_id }) => forgetFailures(tables, node_id),
 };
 
-export const bench = projection<Facts>({
+export const bench = projection({
   name: 'bench',
   summary: 'Machines that get no work for a while, because they fail item after item.',
   tables: [FAILING],

@@ -6,26 +6,25 @@ import {
   projection,
   type Projection,
 } from '../../../../src/projections/state-machine/projection.ts';
+import { fact, type FactOf } from '../../../../src/projections/state-machine/facts.ts';
 import { MAIN_PROJECTIONS } from '../../../../src/projections/registry.ts';
-import type { TableDefinition } from '../../../../src/projections/tables/table.ts';
+import { defineTable } from '../../../../src/projections/tables/define-table.ts';
 
 export const STUMBLE = 'stumble';
 export const WAYS = ['decide', 'fold'] as const;
 
-interface Stumble {
-  readonly id: string;
-}
-
 /** Must stay empty, because every write to it is rolled back. */
-export const STUMBLES: TableDefinition<Stumble> = {
+export const STUMBLES = defineTable({
   name: 'stumbles',
   key: ({ id }) => id,
-  columns: ['id'],
-  indexes: {},
-  counters: {},
-};
+  columns: { id: z.string() },
+});
 
-type Facts = { readonly type: 'stepped'; readonly id: string } | { readonly type: 'fell' };
+const FACTS = {
+  stepped: fact('A row was written.', { id: z.string() }),
+  fell: fact('The fold of this fact throws.', {}),
+};
+type Facts = FactOf<typeof FACTS>;
 
 const folds: FoldsOf<Facts> = {
   stepped: (tables, { id }) => tables.of(STUMBLES).put({ id }),
@@ -51,6 +50,7 @@ const stumbling = projection({
       },
     }),
   },
+  facts: FACTS,
   folds,
   due: () => ({ duties: [], next_at: undefined }),
 });
