@@ -15,7 +15,6 @@ import {
 } from '../../projections/work-queue/items/work-row.ts';
 
 export type { QueueView as Queue, WorkStats } from '../../projections/work-queue/queries.ts';
-export { RequirementsView as Requirements };
 
 const NAMES = z.array(z.string());
 

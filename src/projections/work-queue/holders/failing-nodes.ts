@@ -12,6 +12,7 @@ import { reactions } from '../../state-machine/reactions.ts';
 import { isInService, NODES } from '../../nodes/node-table.ts';
 import type { NodeFacts, NodeForgotten } from '../../nodes/nodes.ts';
 import { defineTable, type RowOf } from '../../tables/define-table.ts';
+import { countedColumns } from '../../tables/row-bytes.ts';
 import type { WorkRow } from '../items/work-table.ts';
 import { IDS } from '../items/work-row.ts';
 
@@ -39,7 +40,7 @@ export const FAILING = defineTable({
     by_item: (row) => row.work_ids.map((work_id) => [work_id]),
     convicted: { tuple: (row) => (row.proven >= failureLimitOf(row) ? [-row.proven] : undefined) },
   },
-  heavy: { columns: ['work_ids'], isEnded: () => false },
+  heavy: countedColumns('work_ids'),
 });
 export type FailingRow = RowOf<typeof FAILING>;
 
