@@ -26,7 +26,7 @@ const SLOW =
   /undici|node_modules\/(?!commander|zod)|^src\/(projections|node|api\/(routes|server))\//;
 
 test('everyday commands load no server, no projection and no library outside the bundle', async () => {
-  const QUORATE_URL = (await startNode()).url;
+  const QUORATE_URL = (await startNode({ directory: await temporaryFolder() })).url;
   for (const words of ['work add w1 --config {"a":1}', 'work show w1', 'work list', 'status']) {
     const loaded = await listLoaded(words, { QUORATE_URL });
     expect(loaded).toContain('src/client/client.ts');
