@@ -1,12 +1,11 @@
 /**
- * Reads the entries and outcomes of a stopped node from its data directory. Opening the store rewrites some LevelDB files,
+ * Reads the entries of a stopped node from its data directory. Opening the store rewrites some LevelDB files,
  * so use this only on disposable directories.
  */
 import { randomUUID } from 'node:crypto';
 import { decodeEntry, type Entry } from '../src/log/format/command.ts';
 import type { GroupId } from '../src/log/format/group.ts';
 import { Log } from '../src/log/log.ts';
-import { decodeOutcomePage, firstOfPage, pageOf } from '../src/log/format/outcome-page.ts';
 import { splitFrames } from '../src/log/format/frame.ts';
 import { realClock } from '../src/base/real-clock.ts';
 
@@ -34,28 +33,4 @@ export async function openLog(directory: string, nodeId: string = NODE_ID): Prom
 export async function* entriesOf(log: Log, from = log.bounds(MAIN).first): AsyncGenerator<Entry> {
   for await (const chunk of log.read(MAIN, from))
     for (const frame of splitFrames(chunk.frames)) yield decodeEntry(frame);
-}
-
-export interface Recorded {
-  readonly entry: Entry;
-  /** The encoded outcome; undefined where no page holds it. */
-  readonly outcome: Uint8Array | undefined;
-}
-
-export async function* recordedOf(log: Log): AsyncGenerator<Recorded> {
-  let [page, outcomes]: [number, readonly Uint8Array[]] = [-1, []];
-  for await (const entry of entriesOf(log)) {
-    if (pageOf(entry.index) !== page) {
-      page = pageOf(entry.index);
-      outcomes = await outcomesOf(log, page);
-    }
-    yield { entry, outcome: outcomes[entry.index - firstOfPage(page)] };
-  }
-}
-
-async function outcomesOf(log: Log, page: number): Promise<readonly Uint8Array[]> {
-  const bytes = await log.outcomePage(MAIN, page);
-  if (bytes === undefined) return [];
-  const read = decodeOutcomePage(bytes);
-  return read.kind === 'page' ? read.outcomes : [];
 }

@@ -29,10 +29,12 @@ test('one seed prints its plan, last events, counters and trace, deterministical
 }, 300_000);
 
 test('random seeds print their start, and can be repeated from it', async () => {
-  const said = await simulate(...'--nodes core --seeds 2 --fresh 3'.split(' '));
+  const said = await simulate(...'--nodes core --seeds 2 --fresh 3 --processes 1'.split(' '));
   const [, from = ''] = /3 fresh seeds, from (\d+) on\n/.exec(said) ?? [];
   const [, fresh = ''] = said.split(`from ${from} on\n`);
-  const repeated = await simulate(...`--nodes core --from ${from} --seeds 3`.split(' '));
+  const repeated = await simulate(
+    ...`--nodes core --from ${from} --seeds 3 --processes 2`.split(' '),
+  );
   expect(repeated.split('\n\n')[0]).toBe(fresh.split('\n\n')[0]);
   expect(repeated).toContain(`3 seeds from ${from} on kept every law`);
 }, 300_000);

@@ -77,7 +77,7 @@ test.each<[string, Partial<RunFigures>, readonly Audit[]]>([
   ['the others went on when their leader was killed', { successor: 'node-1' }, AUDITS],
   ['the others went on when their leader was killed', { successor: undefined }, AUDITS],
   ['the subscriber lost its node and went on at another', { heardFrom: 1 }, AUDITS],
-  ['who was asked to stop stopped cleanly', { exitCodes: [0, null, 0] }, AUDITS],
+  ['every node stopped cleanly', { exitCodes: [0, null, 0] }, AUDITS],
   [
     'nothing acknowledged is lost',
     {},

@@ -139,7 +139,7 @@ function ofTheLog(run: RunFigures, audits: readonly Audit[]): readonly Claim[] {
       because: `${verified.map(({ entries }) => figure(entries)).join(', ')} entries, ${findings} findings`,
     },
     {
-      claim: 'who was asked to stop stopped cleanly',
+      claim: 'every node stopped cleanly',
       holds: run.exitCodes.every((code) => code === 0),
       because: `exit code ${run.exitCodes.join(', ')}`,
     },

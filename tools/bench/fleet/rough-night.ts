@@ -148,7 +148,7 @@ class Night {
     }
   }
 
-  /** A machine suffers the kinds of faults in turn. A fault that has begun is not shortened by the end of the night. */
+  /** Injects each kind of fault into a machine in turn. A started fault runs its full length, even past the deadline. */
   async #injectFaults(machine: Machine, at: number, random: Random): Promise<void> {
     const kinds = Object.entries(FAULTS);
     const wait = waitingBy(random, this.#closed.signal);

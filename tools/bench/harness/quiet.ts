@@ -23,10 +23,9 @@ export class OthersLoad {
     return new OthersLoad(await ownSeconds(own));
   }
 
-  /** @param gone CPU seconds of own processes that have ended meanwhile */
-  async share(own: readonly number[], gone = 0): Promise<number> {
+  async share(own: readonly number[]): Promise<number> {
     const elapsed = (performance.now() - this.#since) / 1000;
-    const used = busySeconds() - this.#busy - gone - ((await ownSeconds(own)) - this.#own);
+    const used = busySeconds() - this.#busy - ((await ownSeconds(own)) - this.#own);
     return Math.max(0, used / elapsed);
   }
 }

@@ -19,7 +19,7 @@ import type { Figure, Report } from '../harness/report.ts';
 import { series } from '../harness/series.ts';
 import { nodeOn } from '../load/under-load.ts';
 
-/** The counts of work as they were at an index, and an item that was finished then. */
+/** The work statistics at a log index, and the id of an item that was completed by that index. */
 export interface Sample {
   readonly index: number;
   readonly stats: unknown;
