@@ -7,10 +7,12 @@ const DEEP = ['test/{end-to-end,faults,package,simulation}/**/*.test.ts', 'test/
 
 /** Unit and deep tests that the release set runs again, with more cases (`test/property-runs.ts`). */
 const REPEATED = [
+  'test/api/past/same-as-then.deep.test.ts',
   'test/linearizability/*.test.ts',
   'test/projections/{same-prefix,main-projections}.test.ts',
   'test/projections/locks/locks.test.ts',
   'test/projections/work-queue/{laws,claim-order}.test.ts',
+  'test/simulation/*/{raft-core,whole-node,on-etcd,membership}.test.ts',
 ];
 
 const SHARED = {

@@ -11,6 +11,7 @@ import { localView, REWIND_LIMITS, ViewHost } from '../../../src/api/server/view
 import { realClock } from '../../../src/base/real-clock.ts';
 import { NOTHING_DUE } from '../../../src/projections/state-machine/projection.ts';
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
+import { repetitions } from '../../property-runs.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 import { anyStep, type Step } from '../../support/projections/any-history.ts';
 import { proposed } from '../../support/projections/command-table.ts';
@@ -19,7 +20,9 @@ import { between, seeded } from '../../support/random.ts';
 
 const SEED = Number(process.env['TEST_SEED'] ?? 1);
 const STEPS = 4000;
-const INDICES = 1000;
+const INDICES = repetitions(1000);
+/** The share of the recorded moments that is read again after trimming. */
+const TRIMMED_SHARE = Math.max(0.1, 60 / INDICES);
 const SNAPSHOT_EVERY = 450;
 /** Steps that are not left to chance: upgrades, a datacenter, and a new history as after a restore. */
 const EVENTS: ReadonlyMap<number, readonly [type: string, data: Record<string, unknown>]> = new Map<
@@ -201,7 +204,7 @@ test('the history has upgrades and a restore, and changes the answer of every ro
   expect(ROUTES.filter(isStill).map(({ path }) => path)).toEqual([]);
 });
 
-test('at 1 000 drawn indices, reached forwards', async () => {
+test('at random indices, reached forwards', async () => {
   for (const moment of moments) await expectAsThen(moment);
 });
 
@@ -224,7 +227,7 @@ test('after trimming, from the oldest snapshot that the log continues, and 410 b
   const listed = await log.snapshots(group.id).list();
   const oldest = listed.findLast(({ index }) => index >= first - 1)!.index;
   expect(first).toBeGreaterThan(1);
-  const drawn = [...moments, ...times].filter(() => random() < 0.1);
+  const drawn = [...moments, ...times].filter(() => random() < TRIMMED_SHARE);
   // The history of a machine ends where the log begins.
   for (const moment of drawn.filter(({ index }) => index >= oldest).sort(() => random() - 0.5))
     await expectAsThen(moment, '/v1/nodes/{node_id}/history');

@@ -1,21 +1,21 @@
-/** A group of cores under seeded faults: laws hold at every step, and everything gets well afterwards. */
+/** Raft cores under seeded faults: the laws hold at every step, and the group recovers afterwards. */
 import { expect, test } from 'vitest';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
+import { seeds } from '../../property-runs.ts';
 import type { CoreMaker } from '../../support/simulation/raft-core/core-under-test.ts';
 import { drawPlan, TIMED } from '../../support/simulation/raft-core/plan.ts';
 import { run } from '../../support/simulation/raft-core/run.ts';
 import { Figures } from '../../support/simulation/story.ts';
 
 const make: CoreMaker = (options, now) => new RaftCore(options, now);
-const SEEDS = 300;
-const AT_ONCE = 25;
+/** `npm run simulate -- --tier build --nodes core` checks the laws with these seeds and many more. */
+const SEEDS = seeds(300);
 
 const total = new Figures();
-const blocks = Array.from({ length: SEEDS / AT_ONCE }, (_, block) => block * AT_ONCE + 1);
 
-test.each(blocks)('I1, I2, I7: %i and the seeds after it keep every law', (first) => {
+test('I1, I2, I7: every law holds under the faults of each seed', () => {
   const failures: string[] = [];
-  for (let seed = first; seed < first + AT_ONCE; seed += 1) {
+  for (const seed of SEEDS) {
     const { violations, figures, committed } = run(drawPlan(seed), make);
     for (const { law, how } of violations) failures.push(`seed ${seed}: ${law}: ${how}`);
     for (const [what, count] of figures.entries()) total.count(what, count);
@@ -27,9 +27,7 @@ test.each(blocks)('I1, I2, I7: %i and the seeds after it keep every law', (first
 test.each(['bully', 'hybrid', 'mixed'] as const)(
   'I1, I2, I7: every law holds with the consensus modes %s',
   (consensus) => {
-    const outcomes = Array.from({ length: AT_ONCE }, (_, at) =>
-      run(drawPlan(at + 1, { consensus }), make),
-    );
+    const outcomes = seeds(25, 10).map((seed) => run(drawPlan(seed, { consensus }), make));
     expect(outcomes.flatMap(({ violations }) => violations)).toEqual([]);
     const inOrder = (seed: number): boolean =>
       run(drawPlan(seed, { consensus }), make, true).lines.some((line) =>
@@ -39,7 +37,7 @@ test.each(['bully', 'hybrid', 'mixed'] as const)(
   },
 );
 
-test('a seed always tells the same story', () => {
+test('the same seed gives the same run', () => {
   const plan = drawPlan(7);
   const [first, second] = [run(plan, make, true), run(plan, make, true)];
   expect(first.lines.length).toBeGreaterThan(100);
@@ -48,7 +46,7 @@ test('a seed always tells the same story', () => {
   expect(run(drawPlan(8), make).fingerprint).not.toBe(first.fingerprint);
 });
 
-test('the seeds are not idle: every kind of fault happens, and clients get every kind of answer', () => {
+test('the seeds cover every kind of fault and every kind of response', () => {
   const expected = [
     'read served',
     'write committed',
@@ -62,5 +60,5 @@ test('the seeds are not idle: every kind of fault happens, and clients get every
   const silent = expected.filter((what) => total.of(what) === 0);
   expect(silent).toEqual([]);
   expect(TIMED.filter((fault) => total.of(`fault ${fault}`) === 0)).toEqual([]);
-  expect(total.of('committed')).toBeGreaterThan(SEEDS * 20);
+  expect(total.of('committed')).toBeGreaterThan(SEEDS.length * 20);
 });

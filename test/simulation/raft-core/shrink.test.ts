@@ -1,4 +1,4 @@
-/** A core that is wrong on purpose is caught, and what is told of it is short enough to be read. */
+/** The laws catch a core with a planted bug, and the failing run shrinks to a short story. */
 import { expect, test } from 'vitest';
 import { RaftCore } from '../../../src/protocols/raft/core/core.ts';
 import type { Effects } from '../../../src/protocols/raft/core/input.ts';
@@ -10,7 +10,7 @@ import { toldStory } from '../../support/simulation/shrinking.ts';
 import { shrink } from '../../support/simulation/raft-core/shrink.ts';
 import { told } from '../../support/simulation/raft-core/trouble.ts';
 
-/** Says everything at once, whether the disk has it or not. */
+/** Sends its messages without waiting for the disk. */
 class Hasty implements Core {
   readonly core: RaftCore;
 
@@ -41,7 +41,7 @@ class Hasty implements Core {
   }
 }
 
-/** Says that its log is much longer than it is, and is voted for. */
+/** Overstates the length of its log when it requests votes. */
 class Boastful extends Hasty {
   override take(): Effects {
     const effects = this.core.take();
@@ -72,9 +72,8 @@ test('I1: a core that answers before its disk has it breaks a law, and the story
   expect(story).toContain('✗ durable before answer');
 });
 
-test('I2: cores that claim longer logs than they have are voted for, and a law says so', () => {
-  const laws = Array.from({ length: 40 }, (_, at) => run(drawPlan(at + 1), boastful)).flatMap(
-    ({ violations }) => violations.map(({ law }) => law),
-  );
-  expect(laws).toContain('leader up to date');
+test('I2: a core that overstates its log is elected, which breaks a law', () => {
+  const isCaught = (seed: number): boolean =>
+    run(drawPlan(seed), boastful).violations.some(({ law }) => law === 'leader up to date');
+  expect(Array.from({ length: 40 }, (_, at) => at + 1).some(isCaught)).toBe(true);
 });

@@ -1,6 +1,7 @@
 /** The contract of membership, which holds in all three modes, and where the modes differ. Whole nodes, virtual time. */
 import { describe, expect, test } from 'vitest';
 import { MEMBERSHIP_MODES, type MembershipMode } from '../../../src/config/membership.ts';
+import { repetitions } from '../../property-runs.ts';
 import { PEER_TIMEOUT_MS, WatchedWorld } from '../../support/simulation/whole-node/membership.ts';
 import { drawPlan } from '../../support/simulation/whole-node/plan.ts';
 import { Recovery } from '../../support/simulation/whole-node/recovery.ts';
@@ -137,7 +138,7 @@ describe.each(MEMBERSHIP_MODES)('in the mode %s', (mode) => {
   });
 
   const first = 1 + SEEDS * MEMBERSHIP_MODES.indexOf(mode);
-  test.each(Array.from({ length: SEEDS }, (_, place) => first + place))(
+  test.each(Array.from({ length: repetitions(SEEDS) }, (_, place) => first + place))(
     'under the faults of seed %i every law holds, and afterwards all are alive',
     async (seed) => {
       const plan = drawPlan(seed, { milliseconds: 40_000 });

@@ -1,36 +1,28 @@
-/** Whole nodes under seeded faults: every law holds, everything gets well again, and what is planted is found. */
+/** Whole nodes under seeded faults: every law holds, the cluster recovers, and planted bugs are caught. */
 import { expect, test } from 'vitest';
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
+import { seeds } from '../../property-runs.ts';
 import { Figures } from '../../support/simulation/story.ts';
 import { drawPlan, TIMED } from '../../support/simulation/whole-node/plan.ts';
 import { PLANTED } from '../../support/simulation/whole-node/planted.ts';
 import { run } from '../../support/simulation/whole-node/run.ts';
 import { shrink } from '../../support/simulation/whole-node/shrink.ts';
 
-const SEEDS = 24;
-const AT_ONCE = 8;
-/** So many seeds of a node with a promise taken away are enough for any of them. */
+/** Twelve seeds cover every kind of fault. `npm run simulate -- --tier build` checks the laws with a hundred. */
+const SEEDS = seeds(24, 12);
+/** A planted bug must be caught within this many seeds. */
 const PLANTED_SEEDS = 120;
 
 const total = new Figures();
-const blocks = Array.from({ length: SEEDS / AT_ONCE }, (_, block) => block * AT_ONCE + 1);
 
-test.each(blocks)(
-  'I1 to I9, I11: whole nodes of seed %i and the seeds after it keep every law',
-  async (first) => {
-    const failures: string[] = [];
-    for (let seed = first; seed < first + AT_ONCE; seed += 1) {
-      const { violations, figures, committed } = await run(drawPlan(seed));
-      for (const { law, how } of violations) failures.push(`seed ${seed}: ${law}: ${how}`);
-      for (const [what, count] of figures.entries()) total.count(what, count);
-      total.count('committed', committed);
-    }
-    expect(failures).toEqual([]);
-  },
-  900_000,
-);
+test.each(SEEDS)('I1 to I9, I11: every law holds under the faults of seed %i', async (seed) => {
+  const { violations, figures, committed } = await run(drawPlan(seed));
+  for (const [what, count] of figures.entries()) total.count(what, count);
+  total.count('committed', committed);
+  expect(violations).toEqual([]);
+});
 
-test('whole nodes of one seed always tell the same story', async () => {
+test('the same seed gives the same run', async () => {
   const plan = drawPlan(5, { milliseconds: 5_000 });
   const [first, second] = [await run(plan, {}, true), await run(plan, {}, true)];
   expect(first.lines.length).toBeGreaterThan(100);
@@ -38,9 +30,9 @@ test('whole nodes of one seed always tell the same story', async () => {
   expect(await run(plan)).toMatchObject({ fingerprint: first.fingerprint, events: first.events });
   const other = await run(drawPlan(6, { milliseconds: 5_000 }));
   expect(other.fingerprint).not.toBe(first.fingerprint);
-}, 900_000);
+});
 
-test('the seeds of whole nodes are not idle: every kind of fault happens, and much is agreed', () => {
+test('the seeds cover every kind of fault, and commit many entries', () => {
   const expected = [
     'operation answer',
     'operation unknown',
@@ -57,7 +49,7 @@ test('the seeds of whole nodes are not idle: every kind of fault happens, and mu
   ];
   expect(expected.filter((what) => total.of(what) === 0)).toEqual([]);
   expect(TIMED.filter((fault) => total.of(`fault ${fault}`) === 0)).toEqual([]);
-  expect(total.of('committed')).toBeGreaterThan(SEEDS * 50);
+  expect(total.of('committed')).toBeGreaterThan(SEEDS.length * 50);
 });
 
 test.each(PLANTED)(
@@ -68,20 +60,19 @@ test.each(PLANTED)(
     let laws: readonly string[] = [];
     for (let seed = 1; seed <= PLANTED_SEEDS && laws.length === 0; seed += 1) {
       const { violations } = await run(drawPlan(seed, { milliseconds: 6_000 }), seams);
-      // A seed may find it by what follows from it, too: the next may find it itself.
+      // The bug may break another law first. Then the search goes on with the next seed.
       laws = violations.map(({ law }) => law).filter(isMeant);
     }
     restore();
     expect(laws).not.toEqual([]);
   },
-  900_000,
 );
 
-test('a failing run of whole nodes is shrunk to less than it was, and breaks the same law', async () => {
+test('a failing run shrinks to a smaller one that breaks the same law', async () => {
   const [{ seams, caught }] = PLANTED as readonly [(typeof PLANTED)[number]];
   const plan = drawPlan(3, { milliseconds: 3_000 });
   const { outcome, plan: small } = await shrink(plan, seams);
   expect(caught[0]!.test(outcome.violations[0]!.law)).toBe(true);
   expect(small.happenings.length).toBeLessThanOrEqual(plan.happenings.length);
   expect(small.clients).toBe(1);
-}, 900_000);
+});
