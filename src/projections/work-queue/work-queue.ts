@@ -32,7 +32,7 @@ import { CLAIM_REFUSALS, CLAIM_REQUEST, claimWork, LEASE_SECONDS } from './claim
 import { activateWork, due, endClaims, expireWork } from './duties.ts';
 import { DEPENDENCY_REFUSALS, settleDependents } from './dependencies.ts';
 import { FINISHED, UNMEETABLE } from './items/dependency-failures.ts';
-import { FACTS, type Facts } from './facts.ts';
+import { FACTS } from './facts.ts';
 import { folds } from './folds.ts';
 import {
   extendWork,
