@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
+import { startNode as startProcess } from '../../support/processes/fixtures.ts';
 import { asked, quorate } from '../command.ts';
-import { listening, start } from '../started-node.ts';
 import { temporaryDirectory } from '../log/written-directory.ts';
 
 let node: RunningNode;
@@ -47,7 +47,7 @@ test('a restored directory leads with the newest rules at its first start, also 
   await mkdir(join(directory, 'lost+found'), { recursive: true });
   const words = ['restore', file, '--data-dir', directory, '--node-id', 'node-1'];
   const { history } = await asked(words);
-  const restored = await listening(start(directory, '--raft-port', '0'));
+  const { url: restored } = await startProcess({ directory, settings: { RAFT_PORT: '0' } });
   expect(await asked(['work', 'show', 'w50', '--url', restored])).toMatchObject({ exit: 0 });
   const { headers } = await fetch(`${restored}/v1/work/w50`);
   expect(headers.get('quorate-history')).toBe(history);
@@ -95,7 +95,7 @@ test('a log that was trimmed is backed up with the snapshot that it begins with'
     expect(await quorate(['backup', file, '--url', at])).toMatchObject({ exit: 0, err: '' });
     const directory = join(await temporaryDirectory(), 'data');
     await quorate(['restore', file, '--data-dir', directory, '--node-id', 'node-1']);
-    const restored = await listening(start(directory));
+    const { url: restored } = await startProcess({ directory });
     for (const work_id of ['first', 'third'])
       expect(await asked(['work', 'show', work_id, '--url', restored])).toMatchObject({ exit: 0 });
   } finally {

@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
 import { until } from '../../support/condition.ts';
+import { startNode } from '../../support/processes/fixtures.ts';
 import { quorate } from '../command.ts';
 import { temporaryDirectory } from '../log/written-directory.ts';
-import { listening, start } from '../started-node.ts';
 
 test('the story of a job goes on in its sealed group, and an earlier wait is explained', async () => {
-  const url = await listening(start(await temporaryDirectory()));
+  const { url } = await startNode({ directory: await temporaryDirectory() });
   const ask = async (line: string): Promise<string> =>
     (await quorate(line.split(' '), { QUORATE_URL: url })).out;
   const [client, group] = [connect(url), 'job/7'];

@@ -7,8 +7,9 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../../../src/client/client.ts';
 import { BATCH_MAX } from '../../../../src/projections/work-queue/items/work-item.ts';
+import { startNode } from '../../../support/processes/fixtures.ts';
 import { temporaryDirectory } from '../../log/written-directory.ts';
-import { listening, PROGRAM, start } from '../../started-node.ts';
+import { PROGRAM } from '../../started-node.ts';
 
 const ROWS = 10_000;
 /** Rows without ids, each of them twice. */
@@ -30,7 +31,8 @@ async function startStallingProxy(node: string): Promise<string> {
 }
 
 test('a killed command is repeated without duplicates', async () => {
-  const client = connect(await listening(start(await temporaryDirectory())));
+  const node = await startNode({ directory: await temporaryDirectory() });
+  const client = connect(node.url);
   const submit = (url = client.url) => {
     const words = [PROGRAM, 'work', 'add', '--file', '-', '-o', 'json', '--url', url];
     const child = spawn(process.execPath, words, { stdio: ['pipe', 'pipe', 'ignore'] });
