@@ -3,7 +3,6 @@ import type { Milliseconds } from '../base/time.ts';
 import { ADDRESSES_MAX } from '../protocols/swim/core/messages.ts';
 import type { SwimTiming } from '../protocols/swim/core/swim.ts';
 import { parseAddress } from '../protocols/transport/address.ts';
-import { SWIM_PORT } from './gossip-port.ts';
 import { setting, type ValuesOf } from './setting.ts';
 import {
   count,
@@ -18,7 +17,8 @@ import {
 } from './values.ts';
 import { parseNodeUrl } from './locations.ts';
 
-export { SWIM_PORT };
+/** The default port for gossip. */
+export const SWIM_PORT = 7947;
 export const MEMBERSHIP_MODES = ['http', 'swim', 'hybrid'] as const;
 export type MembershipMode = (typeof MEMBERSHIP_MODES)[number];
 

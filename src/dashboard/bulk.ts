@@ -4,7 +4,6 @@ import { expandStatuses, isStatusName, type Status } from '../base/work-statuses
 import type { Calls } from '../client/calls/calls.ts';
 import { QuorateError } from '../client/connection/errors.ts';
 import { type BulkAction, cancelAction, retryAction } from '../client/calls/work-bulk.ts';
-import type { WorkCalls } from '../client/calls/work-calls.ts';
 import { type ApiProblem, get, send, withQuery } from './api.ts';
 import { formatNumber, formatCount } from './format.ts';
 import type { List, Work } from './responses.ts';
@@ -27,7 +26,7 @@ function cancelOne(id: string): Promise<unknown> {
 const CALLS = { command: send } as unknown as Calls;
 const ACTIONS: Readonly<Record<Verb['name'], BulkAction>> = {
   retry: retryAction(CALLS, undefined),
-  cancel: cancelAction(CALLS, { cancel: cancelOne as WorkCalls['cancel'] }, undefined),
+  cancel: cancelAction(CALLS, { cancel: cancelOne }, undefined),
 };
 
 export type Filters = Readonly<Record<string, string | undefined>>;

@@ -3,6 +3,7 @@
  * snapshot is taken on the node that receives the request.
  */
 import { z } from 'zod';
+import { sleep } from '../../base/sleep.ts';
 import { IDENTIFIER } from '../../projections/state-machine/fields.ts';
 import { rulesInForce } from '../../projections/state-machine/rules.ts';
 import {
@@ -194,7 +195,7 @@ async function leaderAfter(
   let { leader_id: leader, term: now } = group.status();
   while (now <= term || leader === undefined) {
     if (clock.monotonic() > until) return undefined;
-    await new Promise<void>((resolve) => void clock.after(POLL_MS, resolve));
+    await sleep(clock, POLL_MS);
     ({ leader_id: leader, term: now } = group.status());
   }
   return leader;

@@ -7,6 +7,7 @@
  *   {"group": "job/7", "incarnation": 41, …}     41 is the entry of `main` that created the group
  */
 import { z } from 'zod';
+import { sleep } from '../../base/sleep.ts';
 import { liveGroup, liveGroupByName } from '../../projections/groups/group-table.ts';
 import { tokenOffset } from '../../projections/state-machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
@@ -108,7 +109,7 @@ async function loadGroup(
       { serving, incoming },
     );
   while (state() === 'created' && node.clock.monotonic() < until)
-    await new Promise<void>((resolve) => void node.clock.after(FOUNDING_MS, resolve));
+    await sleep(node.clock, FOUNDING_MS);
   return node.wake(name);
 }
 

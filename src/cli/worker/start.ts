@@ -34,7 +34,12 @@ export async function startWorker(
   const ended = screen.ignoreClosedStdout();
   const terminal = openOutput(screen, clock);
   const running = runWorker({ client, urls, clock, terminal, env, options, words });
-  await running.catch(throwCommandError).finally(ended).finally(terminal.close);
+  try {
+    await running.catch(throwCommandError);
+  } finally {
+    ended();
+    await terminal.close();
+  }
   return EXIT.fine;
 }
 

@@ -54,7 +54,7 @@ export function createFetch(
       : openRoute({ proxy, url, timeout: CONNECT_MS, signal });
   };
   return async (input, init) => {
-    const url = new URL(input as string | URL);
+    const url = new URL(typeof input === 'object' && 'url' in input ? input.url : input);
     const outgoing = { signal: new AbortController().signal, ...init } as Outgoing;
     try {
       return await send(url, outgoing, await findRoute(url, outgoing));

@@ -10,7 +10,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { WebSocket } from 'ws';
 import { RELAY_ROUTE, relayLink } from '../../api/server/relay.ts';
-import { SWIM_PORT } from '../../config/gossip-port.ts';
+import { SWIM_PORT } from '../../config/membership.ts';
 import { STREAM_BYTES_MAX } from '../../protocols/swim/core/codec.ts';
 import { ADDRESSES_MAX, MEMBER_ID_MAX } from '../../protocols/swim/core/messages.ts';
 import { Gossip, type GossipOptions } from '../../protocols/swim/gossip.ts';

@@ -12,6 +12,7 @@
  * After any error the transaction may have been applied, even after NOSPACE. No head occurs twice, so it is applied at
  * most once, and an attempt that was given up cannot displace a later one.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { stampFrame } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
@@ -164,7 +165,7 @@ export class HeadWriter {
   async #mayRepeat({ change }: Prepared, until: Milliseconds): Promise<boolean> {
     const { clock } = this.#options;
     if (this.#stopped) return false;
-    await new Promise<void>((resolve) => void clock.after(RETRY_MS, resolve));
+    await sleep(clock, RETRY_MS);
     return this.#mayWrite && clock.monotonic() < until && !this.#hasMovedOn(change);
   }
 

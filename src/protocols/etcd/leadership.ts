@@ -4,6 +4,7 @@
  * etcd commits without the voters, so a change of members is a single entry and needs no joint step. The voters matter
  * because they keep what etcd has deleted. A node may become one only if it has all of that.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import { includesMember, type Member } from '../../log/format/members.ts';
@@ -172,7 +173,7 @@ export class Leadership {
     const { clock, leader } = this.#options;
     const until = clock.monotonic() + SUCCESSION_MS;
     while (!this.#stopped && leader() === undefined && clock.monotonic() < until)
-      await new Promise<void>((resolve) => void clock.after(LOOK_MS, resolve));
+      await sleep(clock, LOOK_MS);
     return leader();
   }
 }

@@ -2,6 +2,7 @@
  * Gives a snapshot a third of the elapsed time, and no more. On a busy node, event-loop turns are long, so the snapshot
  * encodes several slices in each. With one slice per turn, the log would outgrow it.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 
 const SHARE = 1 / 3;
@@ -43,8 +44,7 @@ export class SnapshotPacer {
   /** Sleeps until the credit is no longer negative, unless that sleep would be too short for a timer. */
   async rest(): Promise<void> {
     const owed = -this.#account(SHARE) / SHARE;
-    if (owed >= REST_MS)
-      await new Promise<void>((resolve) => void this.#clock.after(owed, resolve));
+    if (owed >= REST_MS) await sleep(this.#clock, owed);
   }
 
   /** Adds the time since the last call to the credit, at this rate. Returns the credit. */

@@ -19,6 +19,7 @@
  * If loaded groups use much of the node's memory, idle groups are unloaded after one round. If they fill the memory,
  * only groups with waiting requests are opened.
  */
+import { sleep } from '../../base/sleep.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import {
@@ -261,8 +262,7 @@ export class Groups {
   async #waitFor(isReady: () => boolean): Promise<void> {
     const { clock } = this.#options;
     const until = clock.monotonic() + this.#times.led;
-    while (!this.#stopped && !isReady() && clock.monotonic() < until)
-      await new Promise<void>((resolve) => void clock.after(LOOK_MS, resolve));
+    while (!this.#stopped && !isReady() && clock.monotonic() < until) await sleep(clock, LOOK_MS);
   }
 
   #note({ changes }: AppliedEntry): void {

@@ -11,6 +11,7 @@
  * entry and can admit a replacement store. Without a quorum, the remains of the damaged store may be needed, so the
  * store is left untouched.
  */
+import { sleep } from '../../base/sleep.ts';
 import { membersById } from '../../log/format/members.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { MemberEngine } from '../engine.ts';
@@ -59,7 +60,7 @@ export async function requestConfirmation(asking: ConfirmRequestOptions): Promis
   const until = clock.monotonic() + timeout;
   let last = await askAll(asking);
   while (last.kind === 'refused' && clock.monotonic() < until) {
-    await new Promise<void>((resolve) => void clock.after(PAUSE_MS, resolve));
+    await sleep(clock, PAUSE_MS);
     last = await askAll(asking);
   }
   return last;

@@ -10,6 +10,7 @@
  * A group that was founded during this node's current run has no previous release to return to, so its leader finishes
  * the upgrade immediately.
  */
+import { sleep } from '../../base/sleep.ts';
 import { Compacted } from '../../log/format/log-error.ts';
 import { timestampOf } from '../../log/format/frame.ts';
 import type { Members } from '../../log/format/members.ts';
@@ -139,7 +140,7 @@ export class Upgrade implements Check {
       for (let tries = 0; tries < BEGINNINGS_MAX && (await this.#isBeginning()); tries += 1) {
         this.#askedAt = Number.NEGATIVE_INFINITY;
         await this.check();
-        await new Promise<void>((resolve) => void this.#options.clock.after(BEGIN_MS, resolve));
+        await sleep(this.#options.clock, BEGIN_MS);
       }
     } catch {
       // The group is being closed.
