@@ -6,6 +6,7 @@ import { audit, type Evidence, INSTANT_MS } from '../../../tools/bench/fleet/nig
 import { parseRuns, parseWithheld } from '../../../tools/bench/fleet/night-evidence.ts';
 import { childrenOf, processesIn } from '../../../tools/bench/fleet/night-processes.ts';
 import { temporaryFolder } from '../../support/folder.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
 
 const first = { work_id: 'a', token: 1 };
 const second = { work_id: 'a', token: 5 };
@@ -113,7 +114,7 @@ test('a record yields a run for each start', () => {
   ]);
 });
 
-test.runIf(process.platform === 'linux')('a process in its own session is found', async () => {
+test.skipIf(lacks('/proc'))('a process in its own session is found', async () => {
   const cwd = await realpath(await temporaryFolder());
   const child = spawn('sleep', ['600'], { cwd, detached: true });
   onTestFinished(() => void child.kill());

@@ -12,6 +12,7 @@ import {
 import { identify, pidScope } from '../../../src/worker/processes/process-identity.ts';
 import { temporaryFolder } from '../../support/folder.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
 
 const DEVICES = [0, 1].map((index) => ({ name: String(index), index, uuid: `GPU-${index}/` }));
 const ALIVE = identify(process.pid);
@@ -60,14 +61,17 @@ function record(fields: Partial<GpuRecord>, records = new GpuRecords(folder)): G
 
 const RETRY_MS = 6000;
 
-test('the record of a dead worker is removed, also if its PID is in use again', async () => {
-  record({ worker: DEAD, holders: [DEAD] });
-  const attempt = reserve();
-  await clock.advance(0);
-  expect(attempt.outcome).toBe('0');
-  attempt.reservation.release();
-  expect(readdirSync(folder)).toEqual([]);
-});
+test.skipIf(lacks('/proc'))(
+  'the record of a dead worker is removed, also if its PID is in use again',
+  async () => {
+    record({ worker: DEAD, holders: [DEAD] });
+    const attempt = reserve();
+    await clock.advance(0);
+    expect(attempt.outcome).toBe('0');
+    attempt.reservation.release();
+    expect(readdirSync(folder)).toEqual([]);
+  },
+);
 
 test('files that are not records are ignored', async () => {
   writeFileSync(join(folder, 'quorate-gpus-torn.json'), '{"scope":');
@@ -87,21 +91,24 @@ test('a worker waits for another that is choosing', async () => {
   expect(attempt.outcome).toBe('1');
 });
 
-test("a restarted worker waits for its predecessor's commands, and takes the same GPU", async () => {
-  const command = spawn('sleep', ['600']);
-  onTestFinished(() => void command.kill());
-  record({ worker: DEAD, holders: [identify(command.pid!)] });
-  const attempt = reserve();
-  await clock.advance(RETRY_MS);
-  expect(attempt.outcome).toBeUndefined();
-  expect(said).toEqual([expect.stringContaining(`still use the GPUs (PID ${command.pid})`)]);
-  command.kill();
-  await once(command, 'exit');
-  await clock.advance(RETRY_MS);
-  expect(attempt.outcome).toBe('0');
-});
+test.skipIf(lacks('/proc'))(
+  "a restarted worker waits for its predecessor's commands, and takes the same GPU",
+  async () => {
+    const command = spawn('sleep', ['600']);
+    onTestFinished(() => void command.kill());
+    record({ worker: DEAD, holders: [identify(command.pid!)] });
+    const attempt = reserve();
+    await clock.advance(RETRY_MS);
+    expect(attempt.outcome).toBeUndefined();
+    expect(said).toEqual([expect.stringContaining(`still use the GPUs (PID ${command.pid})`)]);
+    command.kill();
+    await once(command, 'exit');
+    await clock.advance(RETRY_MS);
+    expect(attempt.outcome).toBe('0');
+  },
+);
 
-test('the wait has a limit', async () => {
+test.skipIf(lacks('/proc'))('the wait has a limit', async () => {
   record({ worker: DEAD, holders: [ALIVE] });
   const attempt = reserve();
   await clock.advance(0);
