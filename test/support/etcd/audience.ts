@@ -12,8 +12,8 @@ import { tellVerdict } from '../linearizability/picture.ts';
 import { check } from '../linearizability/verdict.ts';
 import type { ClusterProcesses } from '../processes/cluster-processes.ts';
 
-/** Enough answers that many of them are writes. */
-const ANSWERS = 40;
+/** Enough responses to include many writes. */
+const RESPONSES = 40;
 
 export class Audience {
   readonly #cluster: ClusterProcesses;
@@ -44,10 +44,10 @@ export class Audience {
     return new Audience(cluster, file, await Recorder.open(file));
   }
 
-  /** Waits until the clients get further answers, and the subscriber further entries. */
+  /** Waits until the clients get further responses, and the subscriber further entries. */
   async progress(after: string): Promise<void> {
     const [answers, entries] = [this.#clients.tally.answered, this.#received.length];
-    await until(`answers after ${after}`, () => this.#clients.tally.answered > answers + ANSWERS);
+    await until(`answers after ${after}`, () => this.#clients.tally.answered > answers + RESPONSES);
     await until(`entries after ${after}`, () => this.#lastReceived() > entries);
   }
 

@@ -1,4 +1,4 @@
-/** An authority, and one certificate of it that serves etcd on 127.0.0.1 and its clients. */
+/** A certificate authority, and one certificate that both etcd on 127.0.0.1 and its clients use. */
 import { join } from 'node:path';
 import { temporaryFolder } from '../folder.ts';
 import { tool } from '../processes/tool.ts';

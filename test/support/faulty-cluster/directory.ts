@@ -1,18 +1,18 @@
 /**
- * The directory of a campaign: what it leaves behind, and what the next one in the same place goes on with.
+ * The directory of a campaign: its records, and the cluster that the next campaign resumes.
  *
  * ```
- *  campaign.json                          the cluster: how many nodes, and where they are known to stand
- *  history.ndjson, history-2.ndjson, …    what clients of the first campaign, the second, … asked and heard
- *  faults.ndjson, series.ndjson           of all of them, one after another
- *  node-1.log, …, node-1/data, …          what nodes said, and what they keep
+ *  campaign.json                          the number of nodes, and their addresses
+ *  history.ndjson, history-2.ndjson, …    the clients' requests and responses, one file per campaign
+ *  faults.ndjson, series.ndjson           faults and measurements of all campaigns
+ *  node-1.log, …, node-1/data, …          the output and data of each node
  * ```
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NetworkName } from './network.ts';
 
-/** Members are known by their addresses, in the log: these have to be the same when they come back. */
+/** The size and addresses of a cluster. The log stores the addresses, so a resumed cluster must use the same ones. */
 export interface Foundation {
   readonly nodes: number;
   readonly network: NetworkName;
@@ -25,7 +25,7 @@ const FOUNDATION = 'campaign.json';
 
 export class CampaignDirectory {
   readonly path: string;
-  /** None: nobody was here. */
+  /** Undefined before the first campaign. */
   readonly foundation: Foundation | undefined;
   /** Which campaign this is, from 1. */
   readonly round: number;
@@ -52,12 +52,12 @@ export class CampaignDirectory {
     return join(this.path, name);
   }
 
-  /** Of this campaign. */
+  /** The history file of this campaign. */
   get history(): string {
     return this.#historyOf(this.round);
   }
 
-  /** Of the campaigns before it, in their order. */
+  /** The history files of earlier campaigns, oldest first. */
   get histories(): readonly string[] {
     return Array.from({ length: this.round - 1 }, (_, at) => this.#historyOf(at + 1));
   }

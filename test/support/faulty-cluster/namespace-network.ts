@@ -1,23 +1,23 @@
 /**
- * A network namespace for each node, and a door for its clients, who are on the machine of their node:
+ * A network namespace for each node, and a forwarded port for its clients:
  *
  * ```
- *   clients ──▶ 127.0.0.1, some port │ door ──▶ 127.0.0.1:8770 of the namespace
+ *   clients ──▶ 127.0.0.1, some port │ ───────▶ 127.0.0.1:8770 of the namespace
  *   other nodes ─── switch ─── cable │ ───────▶ 10.213.n.1:4321
  * ```
  *
  * The service listens for clients on loopback only, and each namespace has a loopback of its own; so a node
- * that is cut off from all others still hears its clients, as a machine would.
+ * that is cut off from all others still serves its clients.
  */
 import { randomBytes } from 'node:crypto';
 import type { Begin } from '../faults/nemesis.ts';
 import { NamespaceWays } from '../faults/namespace-ways.ts';
 import { NetworkNamespaces } from '../faults/namespaces.ts';
-import { Door } from './door.ts';
+import { PortForward } from './port-forward.ts';
 import type { Network } from './network.ts';
 import type { NodeOptions } from '../processes/node-process.ts';
 
-/** Nobody else is there: every node has the ports it would have on a machine of its own. */
+/** Each node is alone in its namespace, so it can use the default ports. */
 const HTTP_PORT = 8770;
 const RAFT_PORT = 4321;
 
@@ -25,28 +25,29 @@ export class NamespaceNetwork implements Network {
   readonly ways: NamespaceWays;
   readonly faults: Readonly<Record<string, Begin>>;
   readonly #namespaces: NetworkNamespaces;
-  readonly #doors: ReadonlyMap<string, Door>;
-  /** Beyond loopback nodes have to prove that they belong together. */
+  readonly #forwards: ReadonlyMap<string, PortForward>;
+  /** Nodes that listen beyond loopback require a cluster secret. */
   readonly #secret = randomBytes(16).toString('hex');
 
   private constructor(
     ids: readonly string[],
     namespaces: NetworkNamespaces,
-    doors: ReadonlyMap<string, Door>,
+    forwards: ReadonlyMap<string, PortForward>,
   ) {
     this.ways = new NamespaceWays(ids, namespaces);
     this.faults = cableFaults(namespaces);
     this.#namespaces = namespaces;
-    this.#doors = doors;
+    this.#forwards = forwards;
   }
 
-  /** `subnet`: the one by which nodes are known. @throws saying why, where the machine does not permit it */
+  /** Pass `subnet` to resume a cluster. @throws if the machine does not permit namespaces */
   static async open(ids: readonly string[], subnet?: string): Promise<NamespaceNetwork> {
     const namespaces = await NetworkNamespaces.create(ids, subnet);
     try {
-      const doors = new Map<string, Door>();
-      for (const id of ids) doors.set(id, await Door.open(namespaces.under(id), HTTP_PORT));
-      return new NamespaceNetwork(ids, namespaces, doors);
+      const forwards = new Map<string, PortForward>();
+      for (const id of ids)
+        forwards.set(id, await PortForward.open(namespaces.under(id), HTTP_PORT));
+      return new NamespaceNetwork(ids, namespaces, forwards);
     } catch (error) {
       await namespaces.remove();
       throw error;
@@ -58,11 +59,11 @@ export class NamespaceNetwork implements Network {
   }
 
   locate(id: string): Partial<NodeOptions> {
-    const door = this.#doors.get(id);
-    if (door === undefined) throw new Error(`${id} is not on this network`);
+    const forward = this.#forwards.get(id);
+    if (forward === undefined) throw new Error(`${id} is not on this network`);
     const list = this.ways.ids.map((one) => `${one}@${this.#address(one)}`);
     return {
-      url: `http://127.0.0.1:${door.port}`,
+      url: `http://127.0.0.1:${forward.port}`,
       under: this.#namespaces.under(id),
       settings: {
         P2P_PORT: String(HTTP_PORT),
@@ -75,7 +76,7 @@ export class NamespaceNetwork implements Network {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#doors.values()].map((door) => door.close()));
+    await Promise.all([...this.#forwards.values()].map((forward) => forward.close()));
     await this.#namespaces.remove();
   }
 
@@ -83,7 +84,7 @@ export class NamespaceNetwork implements Network {
     this.#namespaces.abandon();
   }
 
-  /** Its HTTP port is nobody's: other nodes have no way to it. */
+  /** The HTTP port is a placeholder, because peers cannot reach the real one. */
   #address(id: string): string {
     return `${this.#namespaces.address(id)}:1:${RAFT_PORT}`;
   }

@@ -1,13 +1,12 @@
 /**
- * What a cluster of a campaign stands in: proxies between processes of one machine, or a network of its own
- * for each.
+ * The network of a campaign: proxies between processes, or a network namespace for each node.
  *
  * | | `proxy` | `namespaces` |
  * |---|---|---|
  * | needs | nothing | root |
- * | a way that is cut | holds bytes, and gives them out at the end | loses packets; TCP finds out by itself |
- * | dialling over it | is accepted, and nothing comes | gets no answer |
- * | besides | a way that takes time | cables that are pulled or dead, narrow cables |
+ * | a cut link | buffers bytes until it heals | drops packets |
+ * | connecting over it | succeeds, but no data arrives | times out |
+ * | other faults | latency | unplugged cables, disabled interfaces, low bandwidth |
  */
 import type { Begin, FaultKind } from '../faults/nemesis.ts';
 import type { Ways } from '../faults/ways.ts';
@@ -18,16 +17,16 @@ export type NetworkName = (typeof NETWORKS)[number];
 
 export interface Network {
   readonly ways: Ways;
-  /** Faults that only this kind of network knows. */
+  /** Faults that only this kind of network supports. */
   readonly faults: Readonly<Record<string, Begin>>;
   /** Returns the options that put a node on this network. */
   locate(id: string): Partial<NodeOptions>;
   close(): Promise<void>;
-  /** As much of that as a process that is about to exit can do. */
+  /** The synchronous part of `close`, for exit handlers. */
   abandon(): void;
 }
 
-/** What is done to the cables of namespaces. */
+/** Faults of the virtual cables of namespaces. */
 export const CABLE_FAULTS: readonly FaultKind[] = [
   { name: 'unplug', reach: 'node', weight: 2 },
   { name: 'down', reach: 'node', weight: 2 },

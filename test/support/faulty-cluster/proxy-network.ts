@@ -1,7 +1,7 @@
-/** A proxy on every way between two nodes of one machine. */
+/** A TCP proxy for each direction between two nodes of one machine. */
 import { Mesh } from '../faults/mesh.ts';
 import type { Network } from './network.ts';
-import { REROUTE, waysOf } from './reroute.ts';
+import { REROUTE, rerouteEnv } from './reroute.ts';
 import type { NodeOptions } from '../processes/node-process.ts';
 
 interface Peer {
@@ -20,7 +20,7 @@ export class ProxyNetwork implements Network {
     this.#peers = peers;
   }
 
-  /** `ports`: two of each node. */
+  /** `ports` holds a Raft port and an HTTP port for each node. */
   static async open(ids: readonly string[], ports: readonly number[]): Promise<ProxyNetwork> {
     const peers = ids.map((id, at) => ({
       id,
@@ -37,7 +37,7 @@ export class ProxyNetwork implements Network {
     return {
       url: `http://127.0.0.1:${peer.httpPort}`,
       flags: REROUTE,
-      env: waysOf(this.ways, id, this.#peers),
+      env: rerouteEnv(this.ways, id, this.#peers),
       settings: {
         P2P_PORT: String(peer.httpPort),
         RAFT_PORT: String(peer.raftPort),

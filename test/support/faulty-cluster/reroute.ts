@@ -1,9 +1,7 @@
 /**
- * What a network does between a dialler and its peers: a preload for node processes that leads each
- * connection to a peer's port through the proxy that stands on the way there.
+ * A preload that redirects a node's connections to its peers through proxies.
  *
- * Every node names its peers by the addresses they have, as the log does, so that a change of members does
- * not lead around the proxies; only where the bytes go is different, as behind any router.
+ * The settings and the log keep the real addresses, so a membership change cannot bypass the proxies.
  */
 import type { Mesh } from '../faults/mesh.ts';
 
@@ -19,14 +17,14 @@ const SOURCE = `
   };
 `;
 
-/** Arguments of node itself. */
+/** Flags of Node.js. */
 export const REROUTE: readonly string[] = [
   '--import',
   `data:text/javascript,${encodeURIComponent(SOURCE)}`,
 ];
 
-/** @returns environment of the node `dialler`, whose peers listen on these ports */
-export function waysOf(
+/** Returns the environment that maps the port of each peer to its proxy, for the node `dialler`. */
+export function rerouteEnv(
   mesh: Mesh,
   dialler: string,
   peers: readonly { readonly id: string; readonly raftPort: number }[],

@@ -1,4 +1,4 @@
-/** What a node says it stands at, and what an independent replay of its directory comes to. */
+/** The digest of a running node, and that of an independent replay of its directory. */
 import assert from 'node:assert/strict';
 import { connect } from '../../../src/client/client.ts';
 import { quorate } from './quorate-command.ts';
@@ -8,13 +8,12 @@ export interface DigestAt {
   readonly digest: string;
 }
 
-/** The live node's. */
 export async function digestOf(url: string): Promise<DigestAt> {
   const { position, digest } = await connect(url).cluster.status();
   return { index: position.index, digest };
 }
 
-/** Replayed from the stored log, up to `index` if one is given, by the command an auditor would use. */
+/** Runs `quorate log replay` on the directory, up to `index` if one is given. */
 export async function offlineDigest(directory: string, index?: number): Promise<DigestAt> {
   const end = index === undefined ? [] : ['--until', String(index)];
   const words = ['log', 'replay', '--data-dir', directory, '-o', 'json', ...end];

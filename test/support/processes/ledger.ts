@@ -1,9 +1,8 @@
 /**
- * What clients were promised, written down by themselves, and the audit of a node against it.
+ * The clients' record of their commands, and the audit of a node against that record.
  *
- * A command is *acknowledged* when its answer came, whatever the answer was: from then on it has an index
- * and an outcome for ever. It is *doubtful* when the connection broke before: it may have been applied or
- * not, but never twice, and a retry with its key finds out.
+ * A command is *acknowledged* once its response has arrived. Its index and outcome must then never change. It is
+ * *doubtful* if the connection broke first. It may or may not have been applied, and a retry with its key shows which.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { connect, type LogRange, type WorkItem } from '../../../src/client/client.ts';
@@ -14,7 +13,7 @@ const COMPACTED = 410;
 
 export interface KeyedCommand {
   readonly key: string;
-  /** How it was proposed. A retry goes the same way: a key belongs to its request, byte for byte. */
+  /** A retry must use the same transport, because a key is bound to the exact bytes of its request. */
   readonly via: 'http' | 'stream';
   readonly type: string;
   readonly data: Readonly<Record<string, unknown>>;
@@ -30,7 +29,7 @@ export class Ledger {
   readonly #acknowledged: Acknowledged[] = [];
   readonly #doubtful = new Map<string, KeyedCommand>();
 
-  /** In the order in which the answers came. */
+  /** In the order of the responses. */
   get acknowledged(): readonly Acknowledged[] {
     return this.#acknowledged;
   }
@@ -48,12 +47,12 @@ export class Ledger {
     this.#doubtful.set(command.key, command);
   }
 
-  /** It was refused without an index: nothing happened, and nothing is promised. */
+  /** Forgets a command that was refused before it reached the log. */
   withdraw(command: KeyedCommand): void {
     this.#doubtful.delete(command.key);
   }
 
-  /** What is true now, whatever the clients learn afterwards. */
+  /** Returns a copy that later responses do not change. */
   upToNow(): Ledger {
     const copy = new Ledger();
     copy.#acknowledged.push(...this.#acknowledged);
@@ -79,26 +78,26 @@ export interface LoggedEntry {
   readonly key?: string;
 }
 
-/** What of the promises a log does not keep: a few lines for people, and how many more there are. */
+/** Differences between the ledger and a log. */
 export interface LogBreaches {
   /** Acknowledged, and not in the log, or another command in its place. */
   readonly lost: readonly string[];
-  /** In the log, with another outcome than the caller was told. */
+  /** Logged with another outcome than the caller received. */
   readonly different: readonly string[];
   /** Keys whose command was applied more than once. */
   readonly doubled: readonly string[];
 }
 
-/** What of the promises a node does not keep. Nothing of it may ever hold anything. */
+/** Differences between the ledger and a node. Every list must be empty. */
 export interface Breaches extends LogBreaches {
-  /** In the log, and without the effect it had. */
+  /** Applied, but not reflected in the status of the item. */
   readonly withoutEffect: readonly string[];
 }
 
 export const NO_LOG_BREACHES: LogBreaches = { lost: [], different: [], doubled: [] };
 export const NO_BREACHES: Breaches = { ...NO_LOG_BREACHES, withoutEffect: [] };
 
-/** Compares the whole log, and what follows from it, with the ledger. */
+/** Compares the complete log and the work items with the ledger. */
 export async function auditNode(url: string, ledger: Ledger): Promise<Breaches> {
   return {
     ...(await auditLog(url, ledger, 0)),
@@ -106,7 +105,7 @@ export async function auditNode(url: string, ledger: Ledger): Promise<Breaches> 
   };
 }
 
-/** What was acknowledged and does not show in the state of the work. */
+/** Lists the acknowledged commands whose effect on their item is missing. */
 export async function findMissingEffects(url: string, ledger: Ledger): Promise<readonly string[]> {
   const items = await readItems(url);
   return summarize(ledger.acknowledged.filter((one) => !hasEffect(one, items)));

@@ -1,9 +1,9 @@
 /**
- * Clients that keep a node busy and write down what it promised them: some over HTTP, one command at a time,
- * some over one websocket, many commands at a time.
+ * Clients that keep a node busy, and record its responses in a ledger. Some send one HTTP request at a time, and the
+ * others share a websocket.
  *
- * Each caller walks the life of a work item (add, claim, complete) again and again, each command under a
- * key of its own. A caller whose connection breaks notes its doubt and is done.
+ * Each caller adds, claims and completes items in a loop, with a new key for each command. If its connection breaks,
+ * the caller leaves the command doubtful and ends.
  */
 import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -52,18 +52,18 @@ export class Load {
     return load;
   }
 
-  /** How many answers came since this load started. */
+  /** The number of responses so far, including refusals. */
   get acknowledged(): number {
     return this.#acknowledged;
   }
 
-  /** Answers that were no outcome: backpressure, shutting down. */
+  /** Responses without an outcome, such as backpressure or a shutdown. */
   get refusals(): readonly ProposalResult[] {
     return this.#refusals;
   }
 
   async reaches(acknowledged: number): Promise<void> {
-    await until(`${acknowledged} answers`, () => this.#acknowledged >= acknowledged, 300_000);
+    await until(`${acknowledged} responses`, () => this.#acknowledged >= acknowledged, 300_000);
   }
 
   /** From now on each caller pauses between two items: for a test that needs writes, but not a busy machine. */
@@ -71,7 +71,7 @@ export class Load {
     this.#pauseMs = pauseMs;
   }
 
-  /** Asks nothing new; resolves when every question has its answer, or a broken connection. */
+  /** Stops sending. Resolves when every pending request has a response or a broken connection. */
   async stop(): Promise<void> {
     this.#stopping = true;
     await this.#callers;
@@ -80,23 +80,23 @@ export class Load {
   }
 
   async #call(proposer: Proposer): Promise<void> {
-    while (!this.#stopping && (await this.#life(proposer)))
+    while (!this.#stopping && (await this.#runItem(proposer)))
       if (this.#pauseMs > 0) await pause(this.#pauseMs);
   }
 
-  /** A caller who is refused comes again, though not at once: that would keep others from answering. */
-  async #refused(answer: ProposalResult | undefined): Promise<boolean> {
-    if (answer !== undefined) await pause(REFUSED_MS);
-    return answer !== undefined;
+  /** Pauses after a refusal, so that retries do not starve other callers. Returns false if the connection is gone. */
+  async #backOff(result: ProposalResult | undefined): Promise<boolean> {
+    if (result !== undefined) await pause(REFUSED_MS);
+    return result !== undefined;
   }
 
   /** @returns false when the connection is gone */
-  async #life(proposer: Proposer): Promise<boolean> {
+  async #runItem(proposer: Proposer): Promise<boolean> {
     items += 1;
     const work_id = `item-${process.pid}-${items}`;
     const config = { payload: 'x'.repeat(this.#options.bytes ?? 64) };
     const step = (type: string, data: object): Promise<ProposalResult | undefined> =>
-      this.#ask(proposer, {
+      this.#propose(proposer, {
         key: `${work_id}-${type}`,
         via: proposer.via,
         type,
@@ -104,47 +104,42 @@ export class Load {
       });
 
     const added = await step('add_work', { config });
-    if (added?.kind !== 'written') return this.#refused(added);
+    if (added?.kind !== 'written') return this.#backOff(added);
     const claimed = await step('claim_work', { node_id: 'worker' });
-    if (claimed?.kind !== 'written') return this.#refused(claimed);
+    if (claimed?.kind !== 'written') return this.#backOff(claimed);
     return (await step('complete_work', { token: claimed.token })) !== undefined;
   }
 
-  async #ask(proposer: Proposer, command: KeyedCommand): Promise<ProposalResult | undefined> {
+  async #propose(proposer: Proposer, command: KeyedCommand): Promise<ProposalResult | undefined> {
     try {
       this.#options.ledger.doubt(command);
-      const answer = await proposer.propose(command);
-      this.#note(command, answer);
-      return answer;
+      const result = await proposer.propose(command);
+      this.#record(command, result);
+      return result;
     } catch {
       return undefined;
     }
   }
 
-  #note(command: KeyedCommand, answer: ProposalResult): void {
+  #record(command: KeyedCommand, result: ProposalResult): void {
     this.#acknowledged += 1;
-    if (answer.kind === 'refused') this.#refusals.push(answer);
-    settle(this.#options.ledger, command, answer);
+    if (result.kind === 'refused') this.#refusals.push(result);
+    settle(this.#options.ledger, command, result);
   }
 }
 
-function settle(ledger: Ledger, command: KeyedCommand, answer: ProposalResult): void {
-  if (answer.kind === 'written') ledger.acknowledge({ ...command, ...placeOf(answer) });
-  else if (answer.code !== 'commit-unknown') ledger.withdraw(command);
+function settle(ledger: Ledger, command: KeyedCommand, result: ProposalResult): void {
+  if (result.kind === 'written')
+    ledger.acknowledge({
+      ...command,
+      index: result.index,
+      outcome: result.outcome,
+      facts: result.facts,
+    });
+  else if (result.code !== 'commit-unknown') ledger.withdraw(command);
 }
 
-function placeOf({
-  index,
-  outcome,
-  facts,
-}: ProposalResult & { readonly kind: 'written' }): Pick<
-  Acknowledged,
-  'index' | 'outcome' | 'facts'
-> {
-  return { index, outcome, facts };
-}
-
-/** Asks about everything doubtful again, under the same keys, until nothing is. */
+/** Retries each doubtful command once with its original key, and records the result. */
 export async function resolveDoubts(url: string, ledger: Ledger): Promise<void> {
   if (ledger.doubtful.length === 0) return;
   const agent = new Agent({ keepAlive: true });
@@ -152,8 +147,8 @@ export async function resolveDoubts(url: string, ledger: Ledger): Promise<void> 
   const stream = await StreamProposer.connect(url);
   await Promise.all(
     ledger.doubtful.map(async (command) => {
-      const answer = await (command.via === 'http' ? http : stream).propose(command);
-      settle(ledger, command, answer);
+      const result = await (command.via === 'http' ? http : stream).propose(command);
+      settle(ledger, command, result);
     }),
   );
   stream.close();

@@ -1,14 +1,10 @@
-/**
- * What this machine permits: mounting and networks need root, tracing needs ptrace. Each is tried once per test file,
- * for real. What is not permitted is said aloud, and its tests are skipped, so that the closing line counts
- * them.
- */
+/** Detects what this machine permits, by trying it. Mounts and namespaces need root, and tracing needs ptrace. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** `test.skipIf(lacks(…))` */
+/** For `test.skipIf`. Prints the reason for each feature that is missing. */
 export function lacks(...wanted: readonly (keyof typeof TRIALS)[]): boolean {
   const refusals = wanted.flatMap((name) => refusalOf(name, TRIALS[name]));
   for (const refusal of refusals) console.log(`skipped: ${refusal}`);

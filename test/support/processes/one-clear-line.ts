@@ -1,4 +1,4 @@
-/** What a person reads when a node does not start, or ends: the cause, once, in words, without a stack. */
+/** A node that fails must print the cause exactly once, as plain text and without a stack trace. */
 import { expect } from 'vitest';
 
 export function expectOneClearLine(output: string, words: RegExp): void {

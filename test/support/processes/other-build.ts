@@ -1,4 +1,4 @@
-/** A build with a defence removed: what the tests of that defence must notice. */
+/** Builds with one defence removed, to show that the tests of that defence can fail. */
 import assert from 'node:assert/strict';
 import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
 import { programIn } from './quorate-command.ts';
@@ -30,7 +30,7 @@ export async function buildWithout({ file, text, instead }: Removal): Promise<st
   return programIn(folder);
 }
 
-/** A store that tells everybody that it synced, and never does. */
+/** Makes the store acknowledge writes without syncing them. */
 export const SYNC: Removal = {
   file: join('log', 'leveldb', 'level-store.js'),
   text: '#batch.write(options)',

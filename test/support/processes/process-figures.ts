@@ -1,6 +1,6 @@
 /**
- * What Linux tells about processes and the machine: CPU time, memory, flushes of the disk. Read from
- * /proc and /sys, so measuring costs the measured process nothing.
+ * CPU time, memory and disk flushes. They are read from /proc, which costs the measured process nothing. A test that
+ * reads them must skip itself if `lacks('/proc')`.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ export function busySeconds(): number {
   return (user + nice + system + irq + softirq + steal) / TICKS;
 }
 
-/** Flush requests of all disks since boot (field 19 of a device's line); NaN where it is not told. */
+/** Flush requests of all disks since boot (field 19 of a device's line). NaN if the kernel does not report them. */
 export function diskFlushes(): number {
   const lines = readFileSync('/proc/diskstats', 'utf8').trim().split('\n');
   const whole = lines.map((line) => line.trim().split(/\s+/)).filter(([, minor]) => minor === '0');

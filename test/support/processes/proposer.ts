@@ -17,7 +17,7 @@ export type ProposalResult =
 
 export interface Proposer {
   readonly via: KeyedCommand['via'];
-  /** @throws when the connection breaks before the answer: nobody knows then */
+  /** @throws if the connection breaks before the response, in which case the outcome is unknown */
   propose(command: KeyedCommand): Promise<ProposalResult>;
   close(): void;
 }
@@ -28,7 +28,7 @@ export class HttpProposer implements Proposer {
   readonly #agent: Agent;
 
   constructor(url: string, agent: Agent) {
-    // A disk that stands still for some seconds is no answer.
+    // The timeout must outlast a disk that stalls for several seconds.
     this.#url = `${url}/v1/commands?timeout=60s`;
     this.#agent = agent;
   }
@@ -42,7 +42,7 @@ export class HttpProposer implements Proposer {
   }
 
   close(): void {
-    // The agent belongs to whoever made it.
+    // The caller owns the agent.
   }
 }
 
@@ -66,7 +66,7 @@ function framesOf(messages: readonly string[]): readonly string[] {
   return frames.map((frame) => `[${frame.join(',')}]`);
 }
 
-/** What comes back: `ref` says to which proposal. */
+/** A message from the node. `ref` identifies the proposal. */
 interface Message {
   readonly kind: string;
   readonly ref?: string;
@@ -74,7 +74,7 @@ interface Message {
 }
 
 interface Waiting {
-  readonly resolve: (answer: ProposalResult) => void;
+  readonly resolve: (result: ProposalResult) => void;
   readonly reject: (broken: Error) => void;
 }
 
@@ -82,13 +82,13 @@ export class StreamProposer implements Proposer {
   readonly via = 'stream';
   readonly #socket: WebSocket;
   readonly #waiting = new Map<string, Waiting>();
-  /** What was proposed in this turn travels in one frame. */
+  /** The proposals of this event-loop turn, which are sent together. */
   #outgoing: string[] = [];
   #broken = false;
 
   private constructor(socket: WebSocket) {
     this.#socket = socket;
-    socket.on('message', (data: Buffer) => this.#heard(JSON.parse(data.toString())));
+    socket.on('message', (data: Buffer) => this.#receive(JSON.parse(data.toString())));
     socket.on('error', () => this.#break());
     socket.on('close', () => this.#break());
   }
@@ -120,7 +120,7 @@ export class StreamProposer implements Proposer {
     for (const frame of framesOf(messages)) this.#socket.send(frame);
   }
 
-  #heard(frame: Message | readonly Message[]): void {
+  #receive(frame: Message | readonly Message[]): void {
     const messages: readonly Message[] = Array.isArray(frame) ? frame : [frame as Message];
     for (const message of messages) this.#settle(message);
   }

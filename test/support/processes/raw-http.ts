@@ -1,6 +1,6 @@
 /**
- * One HTTP request as it is, and its answer as it came, for tests whose subject that is: input that no client sends,
- * the headers of refusals, and loads that count each attempt. All other tests use the client.
+ * Plain HTTP requests, for tests of malformed input or response headers, and for loads that count each attempt. All
+ * other tests use the client.
  */
 import { Agent, type OutgoingHttpHeaders, request } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -19,27 +19,27 @@ export interface RawResponse {
   readonly text: string;
 }
 
-/** @throws when the connection fails before the whole answer is there */
-export async function ask(url: string, question: RawRequest = {}): Promise<RawResponse> {
-  const { body, agent } = question;
+/** @throws if the connection fails before the response is complete */
+export async function ask(url: string, options: RawRequest = {}): Promise<RawResponse> {
+  const { body, agent } = options;
   const sent = typeof body === 'object' ? JSON.stringify(body) : body;
-  const method = question.method ?? (sent === undefined ? 'GET' : 'POST');
+  const method = options.method ?? (sent === undefined ? 'GET' : 'POST');
   const headers = {
     ...(sent === undefined
       ? {}
       : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(sent) }),
-    ...question.headers,
+    ...options.headers,
   };
   return new Promise((resolve, reject) => {
-    const asked = request(url, { method, headers, ...(agent === undefined ? {} : { agent }) });
-    asked.once('error', reject);
-    asked.once('response', (response) => {
+    const outgoing = request(url, { method, headers, ...(agent === undefined ? {} : { agent }) });
+    outgoing.once('error', reject);
+    outgoing.once('response', (response) => {
       text(response).then(
-        (answer) =>
-          resolve({ status: response.statusCode ?? 0, headers: response.headers, text: answer }),
+        (received) =>
+          resolve({ status: response.statusCode ?? 0, headers: response.headers, text: received }),
         reject,
       );
     });
-    asked.end(sent);
+    outgoing.end(sent);
   });
 }

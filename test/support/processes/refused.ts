@@ -1,10 +1,7 @@
-/** Refusals of the service, for tests that go on until a call is carried out. */
+/** For tests that repeat a call until the service accepts it. */
 import { connect, QuorateError } from '../../../src/client/client.ts';
 
-/**
- * What a call comes to; undefined where the node refuses it with one of these statuses.
- * @throws any other refusal, and where nothing answers
- */
+/** Returns the result of a call, or undefined if it is refused with one of these statuses. Rethrows other errors. */
 export async function unlessRefused<Value>(
   call: Promise<Value>,
   statuses: readonly number[],
@@ -17,7 +14,7 @@ export async function unlessRefused<Value>(
   }
 }
 
-/** Whether a node takes every command. */
+/** Reports whether a node passes its readiness check. */
 export async function isReady(node: { readonly url: string }): Promise<boolean> {
   return (await unlessRefused(connect(node.url).cluster.ready(), [503])) !== undefined;
 }

@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** @returns what it printed. @throws with what it complained about, when it fails */
+/** Returns the trimmed stdout. If the program fails, the error contains its stderr. */
 export async function tool(name: string, ...words: readonly string[]): Promise<string> {
   const { stdout } = await run(name, words, { maxBuffer: 64 * 1024 * 1024 });
   return stdout.trim();

@@ -1,15 +1,15 @@
 /**
- * A door into a network namespace: a port of this machine behind which the loopback of the namespace lies.
+ * Forwards a loopback port of this machine to a loopback port inside a network namespace.
  *
- * A socket belongs to the namespace it was made in, whoever has it. So the listening one is made here and
- * handed to a process inside, which dials there.
+ * A socket stays in the namespace in which it was created. So the listener is created here, and passed to a process
+ * that runs inside.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 
-export class Door {
+export class PortForward {
   readonly port: number;
   readonly #child: ChildProcess;
 
@@ -18,18 +18,18 @@ export class Door {
     this.#child = child;
   }
 
-  /** `under`: what is put before a command that is to run inside. `port`: of the loopback there. */
-  static async open(under: readonly string[], port: number): Promise<Door> {
+  /** `under` is the command that enters the namespace, and `port` is the target inside it. */
+  static async open(under: readonly string[], port: number): Promise<PortForward> {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port: outside } = server.address() as AddressInfo;
     const [program, ...words] = [...under, process.execPath];
-    const child = fork(join(import.meta.dirname, 'door-process.ts'), [String(port)], {
+    const child = fork(join(import.meta.dirname, 'port-forward-process.ts'), [String(port)], {
       execPath: program,
       execArgv: [...words, '--import', 'tsx'],
     });
-    await handedOver(child, server);
-    return new Door(outside, child);
+    await passListener(child, server);
+    return new PortForward(outside, child);
   }
 
   async close(): Promise<void> {
@@ -40,14 +40,14 @@ export class Door {
   }
 }
 
-/** Resolves when whoever knocks is heard by the child, and only by it. @throws when it ended before */
-async function handedOver(child: ChildProcess, server: Server): Promise<void> {
+/** Resolves when only the child accepts connections. @throws if the child exits first */
+async function passListener(child: ChildProcess, server: Server): Promise<void> {
   const open = once(child, 'message');
   const gone = once(child, 'exit').then(() => {
-    throw new Error('the door to a namespace did not open');
+    throw new Error('the port forwarder exited at its start');
   });
   gone.catch(() => undefined);
-  child.send('the door', server);
+  child.send('listener', server);
   await Promise.race([open, gone]);
   server.close();
 }
