@@ -48,7 +48,7 @@ export const ASSIGNMENTS = defineTable({
     job_id: PLACEMENTS.schema.shape.job_id,
     job_type: IDENTIFIER.describe('The kind of job.'),
     board_type: IDENTIFIER.describe('The board of the game.'),
-    num_players: z.int().min(1).max(1000).describe('The number of players.'),
+    num_players: z.int().min(1).describe('The number of players.'),
     config: OBJECT.describe('Any JSON object, for the node that runs the job.'),
     node_id: IDENTIFIER.describe('The node that the job is assigned to.'),
     status: z.enum(STATUSES).describe('The status of the job.'),

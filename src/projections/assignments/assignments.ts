@@ -97,7 +97,7 @@ const jobSchema = z.object({
   job_id: COLUMN.job_id,
   job_type: COLUMN.job_type.default('selfplay'),
   board_type: COLUMN.board_type.default('square8'),
-  num_players: COLUMN.num_players.default(2),
+  num_players: COLUMN.num_players.max(1000).default(2),
   config: COLUMN.config.default({}),
 });
 

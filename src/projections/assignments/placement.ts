@@ -6,7 +6,7 @@
  * placement can be explained later.
  */
 import { z } from 'zod';
-import { IDENTIFIER, INDEX } from '../state-machine/fields.ts';
+import { COUNT, IDENTIFIER, INDEX } from '../state-machine/fields.ts';
 import type { ReadonlyTables } from '../state-machine/projection.ts';
 import { memoryOf } from '../tables/row-bytes.ts';
 import { NODES, unavailableReasonOf } from '../nodes/node-table.ts';
@@ -17,19 +17,22 @@ export const LOAD_MILLI_MAX = 800;
 /** Maximum number of candidates in one command. Only the best-ranked nodes are needed. */
 export const CANDIDATES_MAX = 100;
 
-const MILLI = z.int().min(0).max(1_000_000);
+const MILLI_MAX = 1_000_000;
 
 const CANDIDATE = z.object({
   node_id: IDENTIFIER.describe('The id of the node.'),
   gpu_model: z.string().max(128).nullable().describe('The GPU model; null: none.'),
-  gpu_power: MILLI.describe('The power of the GPU in thousandths of an H100.'),
-  capacity_free: MILLI.describe('Free job slots, in thousandths.'),
-  load: MILLI.describe(`In thousandths of full load. Above ${LOAD_MILLI_MAX}, it gets no new job.`),
+  gpu_power: COUNT.describe('The power of the GPU in thousandths of an H100.'),
+  capacity_free: COUNT.describe('Free job slots, in thousandths.'),
+  load: COUNT.describe(`In thousandths of full load. Above ${LOAD_MILLI_MAX}, it gets no new job.`),
   draining: z.boolean().describe('The node is to get no new job.'),
 });
 
 export const candidateSchema = CANDIDATE.extend({
   gpu_model: CANDIDATE.shape.gpu_model.default(null),
+  gpu_power: CANDIDATE.shape.gpu_power.max(MILLI_MAX),
+  capacity_free: CANDIDATE.shape.capacity_free.max(MILLI_MAX),
+  load: CANDIDATE.shape.load.max(MILLI_MAX),
   draining: CANDIDATE.shape.draining.default(false),
 });
 export type Candidate = Readonly<z.output<typeof candidateSchema>>;

@@ -23,7 +23,6 @@ export const ALL_WORKFLOWS_MAX = 100_000;
 /** The maximum number of workers per workflow. `ALL_SUB_WORKFLOWS_MAX` limits the total of sub-workflows. */
 export const WORKERS_MAX = 1000;
 export const ALL_SUB_WORKFLOWS_MAX = 100_000;
-const CONFIRMATIONS_MAX = 64;
 
 /** The rules version since which the cancellation and the end of a job reach its parts (`parts.ts`). */
 export const PARTS_SINCE = 3;
@@ -45,7 +44,7 @@ export const DC_JOBS = defineTable({
       'The submitted parameters; null: another manager has them.',
     ),
     callback_addr: JOB_COLUMN.callback_addr,
-    confirmations: COUNT.max(CONFIRMATIONS_MAX).describe(
+    confirmations: COUNT.describe(
       'The number of nodes that must confirm free capacity before the job is dispatched.',
     ),
     confirmed_by: z.array(IDENTIFIER).describe('The nodes that have confirmed.').readonly(),
@@ -116,7 +115,7 @@ export const SUB_WORKFLOWS = defineTable({
   key: subWorkflowKey,
   columns: {
     ...SUB_WORKFLOW_IDS,
-    cores_allocated: z.int().min(1).max(1_000_000).describe('The cores that the worker reserves.'),
+    cores_allocated: z.int().min(1).describe('The cores that the worker reserves.'),
     progress: JSON_OBJECT.nullable().describe('The newest progress that the worker reported.'),
     progress_sequence: COUNT.describe('The number of the newest progress report; 0: none.'),
     result: JSON_OBJECT.nullable().describe('The first result that the worker reported.'),

@@ -50,13 +50,15 @@ import { MOVE_FACTS, moveJob, startCancellation } from './job-moves.ts';
 import { checkJobRuns, JOB_STOPPED } from './parts.ts';
 import { WORKFLOW_FACTS, WORKFLOW_FOLDS, WORKFLOW_REFUSALS, WORKFLOW_RULES } from './workflows.ts';
 
+const CONFIRMATIONS_MAX = 64;
+
 const COLUMN = DC_JOBS.schema.shape;
 const CONFIRMING_NODE = IDENTIFIER.describe('The node that has free capacity for the job.');
 
 const NEW_JOB = DC_JOB_KEY.extend({
   submission: SUBMISSION.default({}),
   callback_addr: COLUMN.callback_addr.default(null),
-  confirmations: COLUMN.confirmations.default(0),
+  confirmations: COLUMN.confirmations.max(CONFIRMATIONS_MAX).default(0),
 });
 
 /** The folds read the submission and the updates of the context from the command. */

@@ -48,7 +48,9 @@ const REGISTRATION = WORKFLOW.extend({
 });
 const FAILURE = WORKFLOW.extend({ error: TEXT.describe('The reason for the failure.') });
 const PART = WORKFLOW.extend({ worker_id: PART_COLUMN.worker_id });
-const ALLOCATION = PART.extend({ cores_allocated: PART_COLUMN.cores_allocated.default(1) });
+const ALLOCATION = PART.extend({
+  cores_allocated: PART_COLUMN.cores_allocated.max(1_000_000).default(1),
+});
 const PROGRESS = PART.extend({
   progress: BOUNDED_JSON.describe('The progress of the worker.'),
   sequence: z.int().min(1).describe('The number of the report. Only a higher one replaces it.'),
