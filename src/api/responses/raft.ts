@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { COUNT, INDEX, TIME, timeWhen } from '../../projections/state-machine/fields.ts';
 import { CLUSTER } from './fields.ts';
+import { MEMBER, memberLists } from '../../projections/state-machine/rules.ts';
 
 export const Role = z
   .enum(['leader', 'follower', 'candidate', 'learner', 'stopped', 'removed'])
@@ -21,20 +22,10 @@ export const History = z
   .meta({ id: 'History', description: 'The part of the log that this node holds.' });
 export type History = z.output<typeof History>;
 
-export const Member = z
-  .object({
-    id: z.string().describe('The node id.'),
-    store: z.string().describe('The id of its data directory.'),
-    addresses: z.array(z.string()).describe('The addresses for other nodes.'),
-  })
-  .meta({ id: 'Member', description: 'A member of a group.' });
+export const Member = MEMBER.meta({ id: 'Member', description: 'A member of a group.' });
 export type Member = z.output<typeof Member>;
 
-const MEMBERS = {
-  voters: z.array(Member).describe('The members that vote.'),
-  outgoing: z.array(Member).describe('Voters that a change in progress removes.'),
-  learners: z.array(Member).describe('The members that follow and do not vote.'),
-};
+const MEMBERS = memberLists(Member);
 
 export const Link = z
   .object({

@@ -263,7 +263,9 @@ export const LINE_COMMANDS = {
     origin: 'duty',
     traffic: 'control',
     since: LINES_SINCE,
-    schema: z.object({ waiters: z.array(WAITER).max(DUTIES_MAX) }),
+    schema: z.object({
+      waiters: z.array(WAITER).max(DUTIES_MAX).describe('The waiters whose place has ended.'),
+    }),
     decide: expire,
   }),
 };

@@ -256,7 +256,10 @@ function endOf(row: LockRow, moment: Moment): Facts | undefined {
 }
 
 const expireSchema = z.object({
-  locks: z.array(LOCKS.schema.pick({ name: true, token: true })).max(DUTIES_MAX),
+  locks: z
+    .array(LOCKS.schema.pick({ name: true, token: true }))
+    .max(DUTIES_MAX)
+    .describe('The locks whose lease or delay has ended.'),
 });
 
 function emitExpiry(ctx: RuleContext, { name, token }: { name: string; token: number }): void {

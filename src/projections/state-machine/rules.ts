@@ -93,9 +93,20 @@ export function rulesInForce(tables: ReadonlyTables): number {
   return tables.of(RULES).get('rules')?.version ?? 1;
 }
 
-const MEMBERS = z.array(
-  z.object({ id: z.string(), store: z.string(), addresses: z.array(z.string()) }),
-);
+export const MEMBER = z.object({
+  id: z.string().describe('The node id.'),
+  store: z.string().describe('The id of its data directory.'),
+  addresses: z.array(z.string()).describe('The addresses for other nodes.'),
+});
+
+/** Returns the fields that list the members of a group. */
+export function memberLists(member: typeof MEMBER) {
+  return {
+    voters: z.array(member).describe('The members that vote.'),
+    outgoing: z.array(member).describe('The former voters, while a change is in progress.'),
+    learners: z.array(member).describe('The members that follow and do not vote.'),
+  };
+}
 
 export const rules = projection({
   name: 'rules',
@@ -109,7 +120,7 @@ export const rules = projection({
       role: 'admin',
       traffic: 'control',
       schema: z.object({
-        leader_id: z.string(),
+        leader_id: z.string().describe('The node id of the new leader.'),
         reason: z.string().optional().describe('Why it stood for election. Since rules version 3.'),
       }),
       decide: catchUp,
@@ -120,7 +131,7 @@ export const rules = projection({
       origin: 'engine',
       role: 'admin',
       traffic: 'control',
-      schema: z.object({ voters: MEMBERS, outgoing: MEMBERS, learners: MEMBERS }),
+      schema: z.object(memberLists(MEMBER)),
       decide: () => undefined,
     }),
     correct_clock: correctClock,
@@ -129,7 +140,10 @@ export const rules = projection({
       origin: 'engine',
       role: 'admin',
       traffic: 'control',
-      schema: z.object({ version: VERSION, build: z.string().optional() }),
+      schema: z.object({
+        version: VERSION,
+        build: z.string().optional().describe('The build that raises the version.'),
+      }),
       decide: (ctx, { version }) => {
         if (version !== ctx.rules + 1)
           return refuse('conflict', `rules version ${ctx.rules} is in force`, {

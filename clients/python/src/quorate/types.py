@@ -2071,7 +2071,7 @@ class RaftStatus(TypedDict):
     last_index: int
     #: The members that vote.
     voters: list[Member]
-    #: Voters that a change in progress removes.
+    #: The former voters, while a change is in progress.
     outgoing: list[Member]
     #: The members that follow and do not vote.
     learners: list[Member]
@@ -2142,7 +2142,7 @@ class GroupRaftStatus(TypedDict):
     timestamp: float
     #: The members that vote.
     voters: list[Member]
-    #: Voters that a change in progress removes.
+    #: The former voters, while a change is in progress.
     outgoing: list[Member]
     #: The members that follow and do not vote.
     learners: list[Member]
