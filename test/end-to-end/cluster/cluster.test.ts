@@ -48,7 +48,7 @@ test('a fourth node joins: as a learner, then as a voter; one of the first may g
   await cluster.agreed();
 });
 
-test('an empty directory under an id whose store answers is not let in', async () => {
+test('a node cannot join under the id of a running member, and a member cannot start alone', async () => {
   const cluster = await startCluster(['a', 'b', 'c']);
   const leader = await cluster.leader();
   const taken = cluster.ids.find((id) => id !== leader) ?? '';
@@ -61,11 +61,8 @@ test('an empty directory under an id whose store answers is not let in', async (
   expect(await isReady(impostor)).toBe(false);
   expect((await cluster.members(leader)).voters).toEqual(['a', 'b', 'c']);
   await cluster.write(taken);
-});
+  await impostor.kill();
 
-test('one of a cluster is not started alone on its log: it would decide what the others do not know', async () => {
-  const cluster = await startCluster(['a', 'b', 'c']);
-  await cluster.write('a');
   await cluster.node('a').stop();
   const alone = launchNode({ directory: cluster.directory('a'), nodeId: 'a' });
   expect((await alone.ended()).code).toBe(78);
@@ -79,7 +76,7 @@ test('one of a cluster is not started alone on its log: it would decide what the
 });
 
 test('a node alone becomes the first of a cluster, with everything it had', async () => {
-  const directory = (await startCluster(['x'])).directory('solo');
+  const directory = (await planCluster()).directory('solo');
   const solo = await startNode({ directory, nodeId: 'solo' });
   await connect(solo.url).work.add({ work_id: 'early' });
   await solo.stop();
@@ -97,7 +94,7 @@ test('a node alone becomes the first of a cluster, with everything it had', asyn
   await until('the second has it', () => connect(second.url).work.get('early'));
 });
 
-test('who began alone and grew is repaired by the others, though its settings know nobody', async () => {
+test('a founder without peers in its settings is repaired by the nodes that joined it', async () => {
   const cluster = await planCluster();
   const settings = { RAFT_PORT: '0' };
   await cluster.start('a', settings);

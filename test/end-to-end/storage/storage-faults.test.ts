@@ -219,8 +219,8 @@ test('I1, I2: a damaged store of a follower or of the leader is put aside, and i
   await stage.lock(left, 'last-lock');
 });
 
-test('I1: a follower whose disk lost the newest of what it had confirmed is sent it again, and its leader says so', async () => {
-  const stage = new Stage(await startCluster(['a', 'b', 'c']));
+/** A follower loses entries that it had confirmed. Its leader logs that, and sends them again. */
+async function loseConfirmedEntries(stage: Stage): Promise<void> {
   const { cluster } = stage;
   const victim = await stage.choose('follower');
   const isSaid = (id: string): boolean =>
@@ -238,7 +238,7 @@ test('I1: a follower whose disk lost the newest of what it had confirmed is sent
   await cluster.agreed();
   expect((await cluster.members(victim.id)).stores[victim.id]).toBe(victim.store);
   expect(await auditNode(cluster.node(victim.id).url, stage.ledger)).toEqual(NO_BREACHES);
-});
+}
 
 test('I1: a running node that meets damage says so, begins anew by itself, and puts the store aside', async () => {
   const stage = new Stage(await startCluster(['a', 'b', 'c']));
@@ -270,8 +270,8 @@ test('I1: a running node that meets damage says so, begins anew by itself, and p
   expect(aside?.reason).toMatch(/^group main, entry \d+: /);
 });
 
-test('I3: a store from which its node decided otherwise than most goes aside though its bytes are whole', async () => {
-  const stage = new Stage(await startCluster(['a', 'b', 'c']));
+/** A store whose node diverged from the majority is set aside, although its bytes are intact. */
+async function markAsDiverged(stage: Stage): Promise<void> {
   const { cluster } = stage;
   const victim = await stage.choose('leader');
   const reason = 'this node decides entry 7 differently from a majority';
@@ -295,6 +295,12 @@ test('I3: a store from which its node decided otherwise than most goes aside tho
   const [aside, ...others] = await takeEvidence(cluster, victim.id);
   expect(aside).toMatchObject({ reason, certain: true });
   expect(others).toEqual([]);
+}
+
+test('I1, I3: lost entries are sent again, and a diverged store is set aside', async () => {
+  const stage = new Stage(await startCluster(['a', 'b', 'c']));
+  await loseConfirmedEntries(stage);
+  await markAsDiverged(stage);
 });
 
 test('I1: two of five lose their stores one after another, one to a rotten table and one with its directory', async () => {
