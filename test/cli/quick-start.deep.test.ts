@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../support/folder.ts';
 import { startNode } from '../support/processes/fixtures.ts';
-import { runWith } from './started-node.ts';
+import { runWith } from '../support/processes/running-command.ts';
 
 /** Returns the scripts that a command ran, and the sources inside those of the bundle. */
 async function listLoaded(words: string, env: NodeJS.ProcessEnv = {}): Promise<readonly string[]> {

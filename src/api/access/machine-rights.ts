@@ -12,7 +12,7 @@ import { problem, type Problem } from '../wire/problem.ts';
 import { MAIN_PROJECTIONS } from '../../projections/registry.ts';
 
 const COMMANDS = new Map(MAIN_PROJECTIONS.flatMap(({ commands }) => Object.entries(commands)));
-const FACTS = new Map(MAIN_PROJECTIONS.flatMap(({ facts }) => Object.entries({ ...facts })));
+const FACTS = new Map(MAIN_PROJECTIONS.flatMap(({ facts }) => Object.entries(facts)));
 
 /** Returns undefined if the command is closed to machines. */
 export function machineRightOf(type: string): MachineRight | undefined {

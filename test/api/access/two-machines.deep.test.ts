@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../../support/condition.ts';
 import { temporaryFolder } from '../../support/folder.ts';
+import { launchNode } from '../../support/processes/fixtures.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
 import { tool } from '../../support/processes/tool.ts';
 import { NetworkNamespaces } from '../../support/faults/namespaces.ts';
@@ -66,23 +67,18 @@ test.skipIf(lacks('network namespaces'))(
     const [worker, reader] = [await newToken('gpu-7', 'worker'), await newToken('ann', 'reader')];
     const tokens = join(folder, 'tokens.json');
     await writeFile(tokens, JSON.stringify([worker.entry, reader.entry]));
-    const node = new ChildUnderTest({
-      program: process.execPath,
-      words: [MAIN, 'start'],
+    const node = launchNode({
+      directory: join(folder, 'data'),
       under: network.under('node'),
-      env: {
-        QUORATE_DATA_DIR: join(folder, 'data'),
-        QUORATE_HOST: address,
-        QUORATE_P2P_PORT: String(PORT),
-        QUORATE_AUTH_TOKENS_FILE: tokens,
-        QUORATE_HTTP_TLS_CERT: cert,
-        QUORATE_HTTP_TLS_KEY: key,
-        QUORATE_HTTP_ANONYMOUS: 'reader',
+      settings: {
+        HOST: address,
+        P2P_PORT: String(PORT),
+        AUTH_TOKENS_FILE: tokens,
+        HTTP_TLS_CERT: cert,
+        HTTP_TLS_KEY: key,
+        HTTP_ANONYMOUS: 'reader',
       },
-      outputFile: join(folder, 'node.log'),
     });
-    onTestFinished(async () => void (await node.kill()));
-    await node.start();
     const url = `https://${address}:${PORT}`;
     const trusting = { NODE_EXTRA_CA_CERTS: cert, QUORATE_URL: url };
     const ask = (path: string, method = 'GET'): Promise<Said> =>

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 import { until } from '../../support/condition.ts';
 import { quorate } from '../command.ts';
-import { runWith, type Started } from '../started-node.ts';
+import { runWith, type Started } from '../../support/processes/running-command.ts';
 import { temporaryDirectory } from './written-directory.ts';
 
 let node: RunningNode;

@@ -6,12 +6,15 @@ import { LogOutput } from '../../../src/cli/node/log-output.ts';
 import { run } from '../../../src/cli/program.ts';
 import { readNodeFile } from '../../../src/log/store/node-file.ts';
 import { until } from '../../support/condition.ts';
-import { start, WAITING } from '../started-node.ts';
+import { launchNode } from '../../support/processes/fixtures.ts';
 import { temporaryDirectory, writtenDirectory } from './written-directory.ts';
 
 test('a node of a cluster starts, serves and stops without anybody who reads what it prints', async () => {
   const directory = join(await temporaryDirectory(), 'data');
-  const node = start(directory, ...WAITING);
+  const node = launchNode({
+    directory,
+    settings: { RAFT_PORT: '0', PEERS: 'node-2@127.0.0.1:1:1' },
+  });
   node.child.stdout?.destroy();
   node.child.stderr?.destroy();
   const { url } = await until('it listens', async () => (await readNodeFile(directory)) ?? false);
@@ -21,8 +24,7 @@ test('a node of a cluster starts, serves and stops without anybody who reads wha
       () => false,
     );
   await until('it answers', answers);
-  node.child.kill('SIGTERM');
-  expect(await node.ended).toBe(0);
+  expect((await node.stop()).code).toBe(0);
 });
 
 test.each([

@@ -5,7 +5,7 @@ import { connect, type LogEntry } from '../../../src/client/client.ts';
 import { type RunningNode, startNode } from '../../support/api/running-node.ts';
 import { until } from '../../support/condition.ts';
 import { quorate } from '../command.ts';
-import { runWith } from '../started-node.ts';
+import { runWith } from '../../support/processes/running-command.ts';
 import { temporaryDirectory } from './written-directory.ts';
 
 let node: RunningNode;

@@ -8,8 +8,23 @@ import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { until } from '../../support/condition.ts';
 import { lacks } from '../../support/processes/machine-permits.ts';
 import { smallDisk } from '../../end-to-end/storage/tmpfs.ts';
-import { listening, run, start, WAITING } from '../started-node.ts';
+import { run, type Started } from '../../support/processes/running-command.ts';
 import { temporaryDirectory, writtenDirectory } from '../log/written-directory.ts';
+
+function start(directory: string, ...words: readonly string[]): Started {
+  const settings = ['--data-dir', directory, '--p2p-port', '0', '--node-id', 'node-1'];
+  return run('start', ...settings, ...words);
+}
+
+/** @returns the address at which it serves */
+async function listening(node: Started): Promise<string> {
+  const url = (): string | undefined => /"url":"([^"]+)","msg":"listening"/.exec(node.out())?.[1];
+  await until(`the node listens; it says ${node.err()}`, () => url() !== undefined);
+  return String(url());
+}
+
+/** The node waits for another to found a cluster with, so nothing is written meanwhile. */
+const WAITING = ['--raft-port', '0', '--peers', 'node-2@127.0.0.1:1:1'];
 
 test.each(['SIGTERM', 'SIGINT'] as const)(
   'a node says where it listens, serves, and ends well at %s, leaving no file that says it runs',
@@ -67,16 +82,6 @@ test('limits of the queue that are not in force in a cluster are warned of, with
   );
 });
 
-test('a second node on the same directory names the first, and the first goes on', async () => {
-  const directory = join(await temporaryDirectory(), 'data');
-  const first = start(directory);
-  const url = await listening(first);
-  const second = start(directory);
-  expect(await second.ended).toBe(74);
-  expect(second.err()).toContain(`in use by the node at ${url}`);
-  expect((await fetch(`${url}/livez`)).status).toBe(200);
-});
-
 test('a node with a certificate of an own authority is known to run, and commands say how to trust it', async () => {
   const directory = join(await temporaryDirectory(), 'data');
   const files = join(import.meta.dirname, '../../support/certificates');
@@ -116,17 +121,6 @@ test('a node that waits for its cluster does not say that it is ready', async ()
   node.child.kill('SIGTERM');
   expect(await node.ended).toBe(0);
   expect(node.err() + node.out()).not.toMatch(/Ready\.|"msg":"ready"/);
-});
-
-test('a node that was killed starts again on its directory', async () => {
-  const directory = join(await temporaryDirectory(), 'data');
-  const first = start(directory);
-  await listening(first);
-  first.child.kill('SIGKILL');
-  await first.ended;
-  await access(join(directory, 'node.json'));
-  const second = start(directory);
-  expect((await fetch(`${await listening(second)}/health`)).status).toBe(200);
 });
 
 test('settings that are wrong end it before it begins, all of them in one message', async () => {

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { until } from '../../support/condition.ts';
-import { run } from '../started-node.ts';
+import { run } from '../../support/processes/running-command.ts';
 import { temporaryDirectory } from '../log/written-directory.ts';
 
 const inShell = promisify(execFile);

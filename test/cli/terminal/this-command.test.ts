@@ -3,7 +3,7 @@ import { mkdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { shellQuote, resolveCommand } from '../../../src/cli/terminal/this-command.ts';
-import { PROGRAM } from '../started-node.ts';
+import { PROGRAM } from '../../support/processes/quorate-command.ts';
 import { temporaryDirectory } from '../log/written-directory.ts';
 
 describe('this command is', () => {

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../../src/client/client.ts';
-import { runWith } from '../../cli/started-node.ts';
+import { runWith } from '../../support/processes/running-command.ts';
 import { readRows, runClusterCommand, type Row } from '../../support/processes/cluster-command.ts';
 import { isRunning } from '../../support/processes/is-running.ts';
 import { until } from '../../support/condition.ts';

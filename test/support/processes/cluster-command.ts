@@ -1,6 +1,6 @@
 /** For tests of the command `quorate cluster`. */
 import { onTestFinished } from 'vitest';
-import { run, type Started } from '../../cli/started-node.ts';
+import { run, type Started } from './running-command.ts';
 import { until } from '../condition.ts';
 
 /** A node as the command lists it. */

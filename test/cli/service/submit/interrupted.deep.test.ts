@@ -9,7 +9,7 @@ import { connect } from '../../../../src/client/client.ts';
 import { BATCH_MAX } from '../../../../src/projections/work-queue/items/work-item.ts';
 import { startNode } from '../../../support/processes/fixtures.ts';
 import { temporaryDirectory } from '../../log/written-directory.ts';
-import { PROGRAM } from '../../started-node.ts';
+import { PROGRAM } from '../../../support/processes/quorate-command.ts';
 
 const ROWS = 10_000;
 /** Rows without ids, each of them twice. */
