@@ -1,4 +1,4 @@
-/** The collector, when a test asks for it: what nobody holds is gone then. */
+/** Runs the garbage collector on demand. */
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -7,7 +7,7 @@ setFlagsFromString('--expose-gc');
 
 export const collect = runInNewContext('gc') as () => void;
 
-/** Whether anybody holds it. Who has looked at it in this turn holds it to the end of the turn. */
+/** Reports whether the target is still reachable. A `deref` keeps it alive until the end of the current turn. */
 export async function isHeld(what: WeakRef<object>): Promise<boolean> {
   await setImmediate();
   collect();

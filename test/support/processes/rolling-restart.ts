@@ -1,4 +1,4 @@
-/** What the test and the benchmark of `quorate rolling-restart` share. */
+/** Helpers for the test and the benchmark of `quorate rolling-restart`. */
 import { execFile } from 'node:child_process';
 import { ClusterProcesses, nodeIds } from './cluster-processes.ts';
 import { writeFile } from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
- * Writes a golden log: a history as this build stores it, and what follows from it, so that every later
- * build can prove that it still reads the one and arrives at the other.
+ * Writes a golden log: a history as this build stores it, with its outcomes and state. Later builds must read that
+ * history and compute the same results.
  *
  * ```
  *  frames.bin     the sealed frames of all entries, one behind the other
@@ -10,7 +10,7 @@
  *  expected.json  digest, roots and row counts at the end; index, digest and roots of the snapshot
  * ```
  *
- * One seed and a clock that stands still unless it is moved decide everything.
+ * The result is deterministic, because the seed is fixed and the clock is manual.
  */
 import { NO_MEMBERS } from '../../../src/log/format/members.ts';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
@@ -54,12 +54,12 @@ export interface Expected {
 }
 
 const SEED = 62;
-/** Each life of the node is a term of its own. */
+/** Each run of the node begins a new term. */
 const LIVES = 3;
 const STEPS_PER_LIFE = 260;
-/** What the last life adds at most, for types of commands that were never applied. */
+/** The maximum number of extra commands in the last run, for types that were never applied. */
 const MORE_STEPS_MAX = 10_000;
-/** The longest pause between two commands, life by life: at first leases last, in the end all run out. */
+/** The longest pause between two commands in each run. Leases outlast the first pauses, but not the last. */
 const PAUSE_MS_MAX = [500, 5_000, Number.POSITIVE_INFINITY];
 /** Proposed together, so that some blocks hold several entries. */
 const TOGETHER = 4;
@@ -75,7 +75,7 @@ class StandingClock implements Clock {
     return this.#passed;
   }
 
-  /** Nothing happens by itself. */
+  /** Timers never fire. */
   after(): () => void {
     return () => undefined;
   }
@@ -108,7 +108,7 @@ export async function writeGolden(directory: string): Promise<Expected> {
       hurried(steps, PAUSE_MS_MAX[place]!),
     );
   const expected = await writeFindings(directory, clock);
-  // What LevelDB says to people, and its lock, are no part of the format.
+  // LevelDB's diagnostic log and its lock file are not part of the format.
   for (const name of ['LOG', 'LOG.old', 'LOCK'])
     await rm(join(directory, 'store', 'log', name), { force: true });
   return expected;
@@ -160,7 +160,7 @@ async function live(
   await raiseRules(group);
   for (let from = 0; from < steps.length; from += TOGETHER)
     await writeTogether(writing, steps.slice(from, from + TOGETHER));
-  // The last life starts from a snapshot.
+  // The last run starts from a snapshot.
   if (group.machine.position.term === LIVES - 1) await group.snapshots.take();
   if (group.machine.position.term === LIVES) await complete(writing);
   await group.stop();
@@ -244,7 +244,7 @@ function stepOf(type: string, seed: number): Step {
   return { pause: 0, before: 'nothing', extras: {}, intent: { type, data: data! } };
 }
 
-/** To the newest version, once: the first life does it. */
+/** Raises the rules to the newest version. Only the first run has anything to raise. */
 async function raiseRules(group: Group): Promise<void> {
   for (let version = 2; version <= RULES_VERSION; version += 1)
     if (rulesInForce(group.machine.tables) < version)
@@ -276,13 +276,13 @@ const first: Readonly<Record<Step['before'], (group: Group) => readonly Command[
     group.machine.due(group.now()).duties.map((duty) => ({ ...duty, actor: 'duty' })),
 };
 
-/** The version of the rules stays what it is: a log that raises it can be read by no build of this version. */
+/** Keeps the rules version unchanged, because this build could not read a log with a higher one. */
 function readable(type: string, data: Command['data']): Command['data'] {
   if (type !== 'raise_rules_version') return data;
   return { version: RULES_VERSION + 10 };
 }
 
-/** Reads the whole history back from the disk, and writes down what follows from it. */
+/** Reads the history back from the disk, and records its outcomes and state. */
 async function writeFindings(directory: string, clock: Clock): Promise<Expected> {
   const log = await openLog(join(directory, 'store'), clock);
   const frames: Buffer[] = [];
@@ -328,7 +328,7 @@ async function writeSnapshot(directory: string, log: Log): Promise<Expected['sna
   return { index: newest.index, ...sealed };
 }
 
-/** The roots of a machine's state, as a snapshot taken now would seal them. */
+/** Returns the roots that a snapshot of the current state would have. */
 export function rootsOf(machine: StateMachine): SnapshotRoots {
   const identity = { group: 'main', incarnation: 0, configuration: NO_MEMBERS };
   const slices = encodeSnapshot(cutSnapshot(machine), identity);
@@ -337,7 +337,7 @@ export function rootsOf(machine: StateMachine): SnapshotRoots {
   return step.value;
 }
 
-/** What was never applied is not proved by this log. */
+/** Returns the types of commands that had no effect yet. The log would prove nothing about them. */
 function missing(effective: ReadonlySet<string>): readonly string[] {
   const exempt = new Set(['no_op', 'configuration', 'raise_rules_version']);
   return MAIN_PROJECTIONS.flatMap(({ commands }) => Object.keys(commands)).filter(
@@ -362,7 +362,7 @@ function countedByType(
   return Object.fromEntries([...counts].sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
-/** Splits what `outcomes.bin` holds. */
+/** Splits the content of `outcomes.bin` into outcomes. */
 export function splitOutcomes(bytes: Buffer): Buffer[] {
   const outcomes: Buffer[] = [];
   for (let offset = 0; offset < bytes.length;) {
