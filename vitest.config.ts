@@ -25,7 +25,14 @@ const SHARED = {
   expect: { poll: { timeout: 120_000 } },
 };
 
-const LONG = { ...SHARED, testTimeout: 1_200_000, hookTimeout: 180_000 };
+const LONG = {
+  ...SHARED,
+  // Tests of real processes wait even more.
+  maxWorkers: availableParallelism() + 2,
+  sequence: { groupOrder: 1 },
+  testTimeout: 1_200_000,
+  hookTimeout: 180_000,
+};
 
 export default defineConfig({
   test: {
