@@ -8,7 +8,7 @@
 import { Agent } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { until } from '../condition.ts';
-import type { Acknowledged, KeyedCommand, Ledger } from './ledger.ts';
+import type { KeyedCommand, Ledger } from './ledger.ts';
 import { type ProposalResult, HttpProposer, type Proposer, StreamProposer } from './proposer.ts';
 
 export interface LoadOptions {
