@@ -55,7 +55,7 @@ const READING = [
 const PRINTING = ['token new --node n', 'config', '--help'];
 /** A worker starts its watchdog, a second Node.js process, and then loads websockets. */
 const WORKER = ['worker -- true'];
-/** These include loading the rules, which a command does after its first action. */
+/** These include loading the rules. */
 const WHOLE = ['work add --file items.csv', 'log stat'];
 
 interface Place {
