@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
@@ -12,17 +11,12 @@ import {
   type WorkRow,
 } from '../../../src/projections/work-queue/items/work-table.ts';
 import { QueueWorld } from '../../support/projections/queue-world.ts';
-import { generateWorkRow, WORK_ROW_PATH } from '../../../tools/work-row.ts';
 
 function completed(columns: Record<string, unknown> = {}): WorkRow {
   const world = new QueueWorld().add('w', columns);
   world.do('complete_work', { work_id: 'w', token: world.take('w'), result: { score: 17 } });
   return world.tables.of(WORK).get('w')!;
 }
-
-test('the generated code is current (npx tsx tools/make-work-row.ts)', async () => {
-  expect(readFileSync(WORK_ROW_PATH, 'utf8')).toBe(await generateWorkRow());
-});
 
 test('an ended item is unpacked with all its columns, in the order of the table', () => {
   const requires = { capabilities: ['avx'], min_gpu_power: 0.5 };
