@@ -19,6 +19,7 @@ import {
   type RequestContext,
 } from './endpoint.ts';
 import { INDEX, READ } from './fields.ts';
+import { addHistory } from './page-position.ts';
 import {
   assertNotLater,
   awaitView,
@@ -98,7 +99,7 @@ function servingPast(endpoint: Endpoint): PastEndpoint {
     });
     if (request.kind === 'problem') throw new PastError(request.problem);
     const asked = { ...request.values.query, ...request.values.params } as AtQuery;
-    return readAt(source, { route: endpoint.path, asked, incoming });
+    return addHistory(endpoint, await readAt(source, { route: endpoint.path, asked, incoming }));
   };
   return {
     ...diverted(endpoint, (serving, incoming) =>

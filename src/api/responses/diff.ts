@@ -21,6 +21,7 @@ const RowChange = z
   .meta({ id: 'RowChange', description: 'A row that differs between two states.' });
 
 export const Diff = pageOf(RowChange)
+  .omit({ index: true, history: true })
   .extend({
     from: Side.describe('The first state.'),
     to: Side.describe('The second state.'),

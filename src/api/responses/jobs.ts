@@ -4,7 +4,7 @@ import { Datacenter } from '../../projections/nodes/datacenters.ts';
 import { DcManager, Job } from '../../projections/jobs/job-queries.ts';
 import { GATES } from '../../projections/jobs/gate-table.ts';
 import { WORKFLOW_DC_RESULTS } from '../../projections/jobs/result-table.ts';
-import { pageOf } from './parts.ts';
+import { PAGE_POSITION, pageOf } from './parts.ts';
 
 export const DcManagerPage = pageOf(DcManager).meta({
   id: 'DcManagerPage',
@@ -30,6 +30,7 @@ export const GatePage = pageOf(Gate).meta({ id: 'GatePage', description: 'A page
 
 export const Datacenters = z
   .object({
+    ...PAGE_POSITION,
     items: z.array(Datacenter).describe('The datacenters, best first.'),
   })
   .meta({ id: 'DatacenterList', description: 'The datacenters, best first.' });

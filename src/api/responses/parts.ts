@@ -10,11 +10,21 @@ import { INDEX, OBJECT, TOKEN } from '../../projections/state-machine/fields.ts'
 import { PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 import { ENTRY } from './fields.ts';
 
+/** The log position of a page. `withPagePosition` fills it in for each endpoint whose response has these fields. */
+export const PAGE_POSITION = {
+  index: INDEX.describe(
+    'The page includes every change up to this entry. Pass it as `after` to follow later changes.',
+  ),
+  history: z
+    .string()
+    .optional()
+    .describe('The history that `index` belongs to. Left out until the node belongs to a cluster.'),
+};
+
 /** Returns the schema for one page of a list. */
-export function pageOf<Item extends z.ZodType>(
-  item: Item,
-): z.ZodObject<{ items: z.ZodArray<Item>; cursor: z.ZodNullable<z.ZodString> }> {
+export function pageOf<Item extends z.ZodType>(item: Item) {
   return z.object({
+    ...PAGE_POSITION,
     items: z.array(item).describe('The items of this page, in order.'),
     cursor: z.string().nullable().describe('Pass it on for the next page; null: this is the last.'),
   });

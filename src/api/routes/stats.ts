@@ -8,6 +8,7 @@ import { validationProblem } from '../wire/problem.ts';
 import { type Endpoint, ok, refusal, type Reply } from '../endpoint/endpoint.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { query } from '../endpoint/query.ts';
+import { PAGE_POSITION } from '../responses/parts.ts';
 import { JOB_ID } from '../../projections/jobs/job-table.ts';
 
 const HOUR_MS = 60 * 60 * 1000;
@@ -25,7 +26,7 @@ const STEP = z
   .refine((step) => step >= 1000, 'send a duration of a second or more, such as 60 or 5m');
 
 const StatsWindows = z
-  .object({ items: z.array(StatsStep).describe('The steps, oldest first.') })
+  .object({ ...PAGE_POSITION, items: z.array(StatsStep).describe('The steps, oldest first.') })
   .meta({ id: 'StatsWindows', description: 'Steps with measurements, oldest first.' });
 
 function tooMany(): Reply {

@@ -6,6 +6,7 @@ import { LEGACY_ENDPOINTS } from '../compat/legacy-endpoints.ts';
 import { ASSIGNMENTS } from '../routes/assignments.ts';
 import { COMMANDS } from '../routes/commands.ts';
 import { withMachineRights } from '../endpoint/machine-routes.ts';
+import { withPagePosition } from '../endpoint/page-position.ts';
 import { withPast } from '../endpoint/past.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { JOBS } from '../routes/jobs.ts';
@@ -59,7 +60,7 @@ const OWN_ENDPOINTS: readonly Endpoint[] = [
 
 /** All endpoints, in documentation order. The legacy endpoints ignore unknown fields. */
 export const ENDPOINTS: readonly Endpoint[] = [
-  ...OWN_ENDPOINTS.map(withStrictChecks).map(withMachineRights).map(withPast),
+  ...OWN_ENDPOINTS.map(withStrictChecks).map(withMachineRights).map(withPagePosition).map(withPast),
   ...LEGACY_ENDPOINTS,
   ...PAGE,
 ];

@@ -113,12 +113,19 @@ class WorkItem(_WorkItemRequired, total=False):
     progress: WorkProgress
 
 
-class WorkPage(TypedDict):
-    """A page of items."""
+class _WorkPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[WorkItem]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class WorkPage(_WorkPageRequired, total=False):
+    """A page of items."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class Requires(TypedDict, total=False):
@@ -298,12 +305,19 @@ class WorkDependency(TypedDict):
     error: Optional[str]
 
 
-class WorkDependencyPage(TypedDict):
-    """A page of dependencies, in the order of `depends_on`."""
+class _WorkDependencyPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[WorkDependency]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class WorkDependencyPage(_WorkDependencyPageRequired, total=False):
+    """A page of dependencies, in the order of `depends_on`."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class _NamedWorkRequired(TypedDict):
@@ -771,12 +785,19 @@ class Queue(TypedDict):
     changed_index: int
 
 
-class QueuePage(TypedDict):
-    """A page of queues."""
+class _QueuePageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Queue]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class QueuePage(_QueuePageRequired, total=False):
+    """A page of queues."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class WorkPurgedResultsItem(TypedDict):
@@ -845,12 +866,19 @@ class Assignment(TypedDict):
     changed_index: int
 
 
-class AssignmentPage(TypedDict):
-    """A page of assignments."""
+class _AssignmentPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Assignment]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class AssignmentPage(_AssignmentPageRequired, total=False):
+    """A page of assignments."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class _AssignJobCandidatesItemRequired(TypedDict):
@@ -1052,20 +1080,34 @@ class Job(TypedDict):
     aggregate: JobAggregate
 
 
-class JobPage(TypedDict):
-    """A page of jobs."""
+class _JobPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Job]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
 
 
-class DcManagerPage(TypedDict):
-    """A page of the DC-manager map."""
+class JobPage(_JobPageRequired, total=False):
+    """A page of jobs."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
+
+
+class _DcManagerPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[DcManager]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class DcManagerPage(_DcManagerPageRequired, total=False):
+    """A page of the DC-manager map."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class WorkflowDcResult(TypedDict):
@@ -1082,12 +1124,19 @@ class WorkflowDcResult(TypedDict):
     changed_index: int
 
 
-class WorkflowDcResultPage(TypedDict):
-    """A page of results of workflows."""
+class _WorkflowDcResultPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[WorkflowDcResult]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class WorkflowDcResultPage(_WorkflowDcResultPageRequired, total=False):
+    """A page of results of workflows."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class Gate(TypedDict):
@@ -1108,12 +1157,19 @@ class Gate(TypedDict):
     changed_index: int
 
 
-class GatePage(TypedDict):
-    """A page of gates."""
+class _GatePageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Gate]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class GatePage(_GatePageRequired, total=False):
+    """A page of gates."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class Datacenter(TypedDict):
@@ -1130,10 +1186,17 @@ class Datacenter(TypedDict):
     free_workers: int
 
 
-class DatacenterList(TypedDict):
-    """The datacenters, best first."""
+class _DatacenterListRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The datacenters, best first.
     items: list[Datacenter]
+
+
+class DatacenterList(_DatacenterListRequired, total=False):
+    """The datacenters, best first."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class DcJob(TypedDict):
@@ -1174,12 +1237,19 @@ class DcJob(TypedDict):
     leader: Optional[JobLeader]
 
 
-class DcJobPage(TypedDict):
-    """A page of jobs inside datacenters."""
+class _DcJobPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[DcJob]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class DcJobPage(_DcJobPageRequired, total=False):
+    """A page of jobs inside datacenters."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class SubWorkflow(TypedDict):
@@ -1222,12 +1292,19 @@ class Workflow(TypedDict):
     sub_workflows: list[SubWorkflow]
 
 
-class WorkflowPage(TypedDict):
-    """A page of workflows."""
+class _WorkflowPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Workflow]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class WorkflowPage(_WorkflowPageRequired, total=False):
+    """A page of workflows."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class StatsStep(TypedDict):
@@ -1252,10 +1329,17 @@ class StatsStep(TypedDict):
     p99: float
 
 
-class StatsWindows(TypedDict):
-    """Steps with measurements, oldest first."""
+class _StatsWindowsRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The steps, oldest first.
     items: list[StatsStep]
+
+
+class StatsWindows(_StatsWindowsRequired, total=False):
+    """Steps with measurements, oldest first."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class TrainingCandidate(TypedDict):
@@ -1318,12 +1402,19 @@ class Training(TypedDict):
     thresholds: TrainingThresholds
 
 
-class TrainingPage(TypedDict):
-    """A page of training configurations."""
+class _TrainingPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Training]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class TrainingPage(_TrainingPageRequired, total=False):
+    """A page of training configurations."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class Webhook(TypedDict):
@@ -1356,12 +1447,19 @@ class Webhook(TypedDict):
     backlog: int
 
 
-class WebhookPage(TypedDict):
-    """A page of webhooks."""
+class _WebhookPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Webhook]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class WebhookPage(_WebhookPageRequired, total=False):
+    """A page of webhooks."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class WaitingEvent(TypedDict):
@@ -1378,12 +1476,19 @@ class WaitingEvent(TypedDict):
     at: float
 
 
-class WaitingEventPage(TypedDict):
-    """A page of events."""
+class _WaitingEventPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[WaitingEvent]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class WaitingEventPage(_WaitingEventPageRequired, total=False):
+    """A page of events."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class LockHeldWaitersItem(TypedDict):
@@ -1451,12 +1556,19 @@ class LockDelayed(_LockDelayedRequired, total=False):
 Lock = Union[LockHeld, LockDelayed]
 
 
-class LockPage(TypedDict):
-    """A page of locks."""
+class _LockPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[Lock]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class LockPage(_LockPageRequired, total=False):
+    """A page of locks."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class CommandsItemsItem(TypedDict):
@@ -1579,12 +1691,19 @@ class GroupSummary(TypedDict):
     dc_jobs: list[GroupSummaryDcJobsItem]
 
 
-class GroupSummaryPage(TypedDict):
-    """A page of summaries of groups."""
+class _GroupSummaryPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[GroupSummary]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class GroupSummaryPage(_GroupSummaryPageRequired, total=False):
+    """A page of summaries of groups."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class SealedGroup(TypedDict):
@@ -1605,12 +1724,19 @@ class SealedGroup(TypedDict):
     kept_until: float
 
 
-class SealedGroupPage(TypedDict):
-    """A page of sealed groups."""
+class _SealedGroupPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[SealedGroup]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class SealedGroupPage(_SealedGroupPageRequired, total=False):
+    """A page of sealed groups."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class _LogEntryRefusalRequired(TypedDict):
@@ -2285,12 +2411,19 @@ class ListedFleetNode(TypedDict):
     held: int
 
 
-class FleetNodePage(TypedDict):
-    """A page of nodes."""
+class _FleetNodePageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[ListedFleetNode]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class FleetNodePage(_FleetNodePageRequired, total=False):
+    """A page of nodes."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class FleetNodeWorker(TypedDict):
@@ -2366,12 +2499,19 @@ class FleetNodeEvent(TypedDict):
     observers: list[str]
 
 
-class FleetNodeHistory(TypedDict):
-    """The changes of a node, newest first. Changes in trimmed parts of the log are missing."""
+class _FleetNodeHistoryRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[FleetNodeEvent]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class FleetNodeHistory(_FleetNodeHistoryRequired, total=False):
+    """The changes of a node, newest first. Changes in trimmed parts of the log are missing."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class Load(TypedDict, total=False):
@@ -2500,13 +2640,20 @@ class Overview(TypedDict):
     gpus: list[GpuCount]
 
 
-class AlertItems(TypedDict):
-    """An alert, with a page of its items, oldest first."""
+class _AlertItemsRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[WorkItem]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
     alert: Alert
+
+
+class AlertItems(_AlertItemsRequired, total=False):
+    """An alert, with a page of its items, oldest first."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class MachineItem(TypedDict):
@@ -2570,12 +2717,19 @@ class FleetMachine(TypedDict):
     load: Optional[FleetMachineLoad]
 
 
-class FleetPage(TypedDict):
-    """A page of machines."""
+class _FleetPageRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[FleetMachine]
     #: Pass it on for the next page; null: this is the last.
     cursor: Optional[str]
+
+
+class FleetPage(_FleetPageRequired, total=False):
+    """A page of machines."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class ActivityStep(TypedDict):
@@ -2662,8 +2816,9 @@ class TimelineRow(TypedDict):
     marks: list[TimelineMark]
 
 
-class Timeline(TypedDict):
-    """A page of machines by name, with their attempts."""
+class _TimelineRequired(TypedDict):
+    #: The page includes every change up to this entry. Pass it as `after` to follow later changes.
+    index: int
     #: The items of this page, in order.
     items: list[TimelineRow]
     #: Pass it on for the next page; null: this is the last.
@@ -2678,6 +2833,12 @@ class Timeline(TypedDict):
     is_catching_up: bool
     #: The changes of leader.
     leaders: list[TimelineMark]
+
+
+class Timeline(_TimelineRequired, total=False):
+    """A page of machines by name, with their attempts."""
+    #: The history that `index` belongs to. Left out until the node belongs to a cluster.
+    history: str
 
 
 class _ItemProgressRequired(TypedDict):
