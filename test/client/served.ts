@@ -15,6 +15,7 @@ import {
 import type { Entry } from '../../src/log/format/command.ts';
 import type { Clock } from '../../src/base/time.ts';
 import { realClock } from '../../src/base/real-clock.ts';
+import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
 import { type KeyRow, KEYS, KEYS_MAX } from '../../src/projections/state-machine/sessions.ts';
 import type { Table } from '../../src/projections/tables/table.ts';
 import { type NodeChanges, type RunningNode, startNode } from '../support/api/running-node.ts';
@@ -34,10 +35,10 @@ export async function serveNode(changes?: NodeChanges): Promise<Served> {
   return { ...running, url };
 }
 
-/** As `serveNode`, with the rules version that has client sessions. */
+/** As `serveNode`, with the newest rules version. */
 export async function serveUpgradedNode(changes?: NodeChanges): Promise<Served> {
   const node = await serveNode(changes);
-  for (const version of [2, 3])
+  for (let version = 2; version <= RULES_VERSION; version++)
     await node.group.propose({ type: 'raise_rules_version', data: { version } }, 'control');
   return node;
 }

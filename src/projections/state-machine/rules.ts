@@ -36,7 +36,7 @@ import { defineTable, type RowOf } from '../tables/define-table.ts';
 import { fact, type FactOf } from './facts.ts';
 
 /** The newest rules version that this build supports. `docs/upgrading.md` lists the changes in each version. */
-export const RULES_VERSION = 3;
+export const RULES_VERSION = 4;
 /** Number of the newest agreed roots that the table retains. Older roots remain in the log. */
 const STATE_ROOTS_MAX = 1000;
 

@@ -1,6 +1,7 @@
 /** The log names who administered a cluster, and why its leader changed. */
 import { expect, test } from 'vitest';
 import { connect, type LogEntry } from '../../../src/client/client.ts';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { quorate } from '../../cli/command.ts';
 import { until } from '../../support/condition.ts';
 import { type Member, startCluster } from '../running-cluster.ts';
@@ -27,8 +28,8 @@ function untilDone(member: Member, path: string, body: object, method?: string):
 
 test('a follower forwards the operator with a transfer and with new voters, and a leader that stops says so', async () => {
   const [, second, third] = (await startCluster(3)) as [Member, Member, Member];
-  await untilEntry(second, 'raise_rules_version', '"version":3');
-  await untilEntry(third, 'raise_rules_version', '"version":3');
+  await untilEntry(second, 'raise_rules_version', `"version":${RULES_VERSION}`);
+  await untilEntry(third, 'raise_rules_version', `"version":${RULES_VERSION}`);
   await until(
     'n2 leads',
     async () => (await quorate(['raft', 'transfer', 'n2', '--url', third.node.url])).exit === 0,

@@ -5,6 +5,7 @@
  * A test fails if a registered command type has no recipe here.
  */
 import * as fc from 'fast-check';
+import { RULES_VERSION } from '../../../src/projections/state-machine/rules.ts';
 import { ASSIGNMENTS } from '../../../src/projections/assignments/assignment-table.ts';
 import {
   WORKFLOW_STATUSES,
@@ -324,7 +325,7 @@ export const RECIPES: Readonly<Record<string, Recipe>> = {
   no_op: recipe({ leader_id: node }),
   configuration: recipe({ voters: members, outgoing: members, learners: members }),
   correct_clock: recipe({ ahead: fc.integer({ min: -60_000, max: 60_000 }) }),
-  raise_rules_version: recipe({ version: fc.constantFrom(2, 2, 3, 3, 5) }),
+  raise_rules_version: recipe({ version: fc.constantFrom(2, 2, 3, 3, 4, RULES_VERSION + 2) }),
   state_root: recipe({
     at_index: fc.nat(60),
     digest: HASH,
