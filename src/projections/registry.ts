@@ -8,6 +8,7 @@ import { GROUP_KINDS, type GroupKind } from './groups/group-table.ts';
 import { groups, noteJobInGroup } from './groups/groups.ts';
 import { releaseJobClaimsOf } from './groups/release-claims.ts';
 import { locks } from './locks/locks.ts';
+import type { FactDeclaration, FactOf } from './state-machine/facts.ts';
 import { histories } from './state-machine/histories.ts';
 import type { Projection, RuleContext } from './state-machine/projection.ts';
 import { withReactions } from './state-machine/reactions.ts';
@@ -31,8 +32,7 @@ function reassignWorkOf(ctx: RuleContext, node_id: string): void {
   releaseJobClaimsOf(ctx, node_id);
 }
 
-/** The projections of the group `main`, in the order in which their duties are proposed. */
-export const MAIN_PROJECTIONS: readonly Projection[] = [
+const MAIN = [
   withLeaderEvents(rules),
   sessions,
   locks,
@@ -48,7 +48,10 @@ export const MAIN_PROJECTIONS: readonly Projection[] = [
   stats,
   training,
   webhooks,
-];
+] as const;
+
+/** The projections of the group `main`, in the order in which their duties are proposed. */
+export const MAIN_PROJECTIONS: readonly Projection[] = MAIN;
 
 /** The projections of every other group, by its kind. */
 export const GROUP_PROJECTIONS: Readonly<Record<GroupKind, readonly Projection[]>> = {
@@ -61,3 +64,26 @@ export function projectionsOf(group: string): readonly Projection[] {
   const kind = GROUP_KINDS.find((known) => group.startsWith(`${known}/`));
   return kind === undefined ? MAIN_PROJECTIONS : GROUP_PROJECTIONS[kind];
 }
+
+/** A fact of any kind of group. */
+export interface ListedFact extends FactDeclaration {
+  readonly type: string;
+  /** The name of the projection that declares the fact. */
+  readonly projection: string;
+}
+
+/** The declarations of all facts by type, in the order of their projections. */
+export const ALL_FACTS: ReadonlyMap<string, ListedFact> = new Map(
+  [...MAIN_PROJECTIONS, ...COMMON_GROUP_PROJECTIONS].flatMap(({ name, facts }: Projection) =>
+    Object.entries(facts).map(
+      ([type, declared]) => [type, { ...declared, type, projection: name }] as const,
+    ),
+  ),
+);
+
+type FactsOfEach<Each> = Each extends Projection ? FactOf<Each['facts']> : never;
+
+/** The union of the facts in `ALL_FACTS`. */
+export type DeclaredFact = FactsOfEach<
+  (typeof MAIN)[number] | (typeof COMMON_GROUP_PROJECTIONS)[number]
+>;

@@ -2,12 +2,7 @@
 import { jobs } from '../jobs/jobs.ts';
 import type { JobStatus } from '../jobs/job-states.ts';
 import { JOBS } from '../jobs/job-table.ts';
-import type {
-  CommandRule,
-  Decision,
-  Projection,
-  RuleContext,
-} from '../state-machine/projection.ts';
+import type { CommandRule, Decision, RuleContext } from '../state-machine/projection.ts';
 import { checkConfirmed } from './confirmations.ts';
 import { type DcJobKey, PARTS_SINCE } from './dc-job-table.ts';
 import { isStopped, stopParts } from './parts.ts';
@@ -19,7 +14,7 @@ export type OnJobMoved = (ctx: RuleContext, job_id: string, status: JobStatus) =
 const MOVING = ['set_job', 'set_target_dcs', 'add_target_dc', 'set_dc_result'];
 
 /** Returns the `jobs` projection, with commands that also cancel or end the parts of a job. */
-export function jobsWithParts(onMoved: OnJobMoved = () => undefined): Projection {
+export function jobsWithParts(onMoved: OnJobMoved = () => undefined): typeof jobs {
   const follow: OnJobMoved = (ctx, job_id, status) => {
     if (isStopped(status)) stopParts(ctx, job_id, status);
     onMoved(ctx, job_id, status);

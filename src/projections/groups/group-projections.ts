@@ -17,7 +17,7 @@ const jobs = jobsWithParts();
  * Job groups and gate groups both accept gate and manager commands, because the claims and the fence of a job involve
  * both.
  */
-export const COMMON_GROUP_PROJECTIONS: readonly Projection[] = [
+export const COMMON_GROUP_PROJECTIONS = [
   rules,
   sessions,
   locks,
@@ -27,4 +27,4 @@ export const COMMON_GROUP_PROJECTIONS: readonly Projection[] = [
   dcJobs,
   stats,
   following,
-];
+] as const satisfies readonly Projection[];

@@ -316,7 +316,7 @@ const folds: FoldsOf<Facts> = {
  * Creates the `nodes` projection.
  * @param onGone called when a node dies or leaves, so that other projections can react
  */
-export function createNodesProjection(onGone: OnGone): Projection {
+export function createNodesProjection(onGone: OnGone): Projection<typeof FACTS> {
   const node_membership_event = command({
     summary: 'Record that nodes joined, are suspected, died or left, as the leader observed.',
     origin: 'duty',

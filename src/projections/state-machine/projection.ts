@@ -146,12 +146,12 @@ export const DUTIES_MAX = 1000;
 
 export type Fold = (tables: WritableTables, fact: Fact, moment: Moment) => void;
 
-export interface Projection {
+export interface Projection<Declared extends FactDeclarations = FactDeclarations> {
   readonly name: string;
   readonly summary: string;
   readonly tables: readonly TableDefinition<unknown>[];
   readonly commands: Readonly<Record<string, CommandRule>>;
-  readonly facts: FactDeclarations;
+  readonly facts: Declared;
   readonly folds: Readonly<Record<string, Fold>>;
   readonly due: (tables: ReadonlyTables, moment: Moment) => Due;
   /**
@@ -233,8 +233,8 @@ interface ProjectionSpec<Declared extends FactDeclarations> {
 /** Declares a projection. The compiler requires one fold for each of its facts. */
 export function projection<Declared extends FactDeclarations>(
   spec: ProjectionSpec<Declared>,
-): Projection {
+): Projection<Declared> {
   const declared = { due: () => NOTHING_DUE, ...spec };
   // The cast is safe because folds are selected by fact type, so each fold receives only its own facts.
-  return declared as unknown as Projection;
+  return declared as unknown as Projection<Declared>;
 }

@@ -13,7 +13,10 @@ export function reactions<Facts extends Fact>(some: Partial<FoldsOf<Facts>>): Re
 }
 
 /** Returns a copy of the projection whose folds also run the reactions. Facts without a reaction have no added cost. */
-export function withReactions(projection: Projection, ...all: readonly Reactions[]): Projection {
+export function withReactions<Own extends Projection>(
+  projection: Own,
+  ...all: readonly Reactions[]
+): Own {
   const folds = Object.entries(projection.folds).map(
     ([type, own]) =>
       [type, all.flatMap((some) => some[type] ?? []).reduce(chainFolds, own)] as const,

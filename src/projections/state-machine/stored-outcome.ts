@@ -19,11 +19,12 @@ const SHORT_OUTCOMES_SINCE = 2;
  * The field that each fact type repeats from its command. The encoding of outcomes depends on this map, so an addition
  * requires a new rules version.
  */
-const REPEATED: Readonly<Record<string, string>> = {
+export const REPEATED_FIELDS = {
   work_completed: 'result',
   job_assigned: 'config',
   job_assignment_completed: 'result',
-};
+} as const;
+const REPEATED: Readonly<Record<string, string>> = REPEATED_FIELDS;
 
 export function encodeOutcome(outcome: Outcome, rules: number): Buffer {
   const stored = rules < SHORT_OUTCOMES_SINCE ? outcome : withoutRepeated(outcome);

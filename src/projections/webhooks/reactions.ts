@@ -54,7 +54,7 @@ function beginTerm(ctx: RuleContext, { leader_id }: { readonly leader_id: string
 }
 
 /** Wraps `no_op`, the first command of a term, so that it also emits a fact that names the new leader. */
-export function withLeaderEvents(rules: Projection): Projection {
+export function withLeaderEvents<Rules extends Projection>(rules: Rules): Rules {
   const { no_op } = rules.commands;
   assert(no_op !== undefined, 'the projection has the command that begins a term');
   return { ...rules, commands: { ...rules.commands, no_op: { ...no_op, decide: beginTerm } } };
