@@ -125,9 +125,9 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B77'],
     patches: [
       {
-        file: 'api/stream/subscription.ts',
-        find: 'group.history.read(this.#covered + 1, {})',
-        replace: 'group.history.read(Math.max(1, this.#covered), {})',
+        file: 'api/stream/backlog.ts',
+        find: 'history.read(after + 1, {})',
+        replace: 'history.read(Math.max(1, after), {})',
       },
     ],
     tests: ['test/api/stream/stream.test.ts'],

@@ -2,12 +2,12 @@
  * Serializes a log entry as JSON within a size limit. Most websocket clients accept frames of at most 1 MiB.
  *
  * ```
- *  fits            {index, …, data: {result}, facts: [{type, result}]}     unchanged
- *  too long        {index, …, data: {result}, facts: [{type}]}             facts omit the fields that `data` has
- *  still too long  {index, …, data: {}, facts: [{type}], left_out: {members: ['/data/result'], path: '/v1/log/17'}}
+ *  fits            {index, …, data: {result}, facts: [{type, result}]}
+ *  too long        {index, …, data: {result}, facts: [{type}], left_out: {members: ['/facts/0/result'], path}}
+ *  still too long  {index, …, data: {}, facts: [{type}], left_out: {members: ['/facts/0/result', '/data/result'], path}}
  * ```
  *
- * Fields are dropped, largest first, until the entry fits. A GET of `path` returns the complete entry.
+ * First the facts omit the fields that `data` has. Then fields are dropped, largest first, until the entry fits. A GET of `path` returns the complete entry.
  */
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import type { Outcome } from '../../projections/state-machine/outcome.ts';
@@ -34,11 +34,14 @@ export interface GroupEntry extends EntryWithOutcome {
   readonly group: string;
 }
 
+export function wholeEntryText({ entry, outcome }: EntryWithOutcome): string {
+  return JSON.stringify(entryJson(entry, outcome));
+}
+
 /** Serializes an entry to at most `bytes` bytes. */
 export function entryText(sent: GroupEntry, bytes = ENTRY_BYTES_MAX): string {
-  const whole = entryJson(sent.entry, sent.outcome);
-  const text = JSON.stringify(whole);
-  return fits(text, bytes) ? text : shorterText(withoutRepetition(whole), sent.group, bytes);
+  const text = wholeEntryText(sent);
+  return fits(text, bytes) ? text : shorterText(withoutRepetition(sent), bytes);
 }
 
 /** Decodes an entry and its outcome from their stored bytes. */
@@ -50,11 +53,12 @@ export function decodeRecordedEntry({
   return { entry, outcome: decodeOutcome(outcome, entry.data) };
 }
 
-/** Serializes a complete entry. If the entry is long, its facts omit the fields that `data` already has. */
-export function fullEntryText({ entry, outcome }: EntryWithOutcome): string {
-  const whole = entryJson(entry, outcome);
-  const text = JSON.stringify(whole);
-  return fits(text, ENTRY_BYTES_MAX) ? text : JSON.stringify(withoutRepetition(whole));
+/** Serializes an entry of any length. If it is long, its facts omit the fields that `data` already has. */
+export function unrepeatedEntryText(sent: GroupEntry): string {
+  const text = wholeEntryText(sent);
+  if (fits(text, ENTRY_BYTES_MAX)) return text;
+  const entry = withoutRepetition(sent);
+  return entry.left_out.members.length === 0 ? text : JSON.stringify(entry);
 }
 
 /** Returns the API path of a single entry. */
@@ -65,28 +69,35 @@ function pathOf(group: string, index: number): string {
 }
 
 /** Skips the byte count for most strings, since a UTF-16 code unit takes at most three bytes in UTF-8. */
-function fits(text: string, bytes: number): boolean {
+export function fits(text: string, bytes: number): boolean {
   return text.length * 3 <= bytes || Buffer.byteLength(text) <= bytes;
 }
 
-function withoutRepetition(whole: EntryJson): EntryJson {
+type Shortened = EntryJson & { readonly left_out: LeftOut };
+
+function withoutRepetition({ entry, outcome, group }: GroupEntry): Shortened {
+  const whole = entryJson(entry, outcome);
   const repeated = REPEATED.filter((name) => name in whole.data);
-  return { ...whole, facts: whole.facts.map((fact) => without(fact, repeated)) };
+  const members = whole.facts.flatMap((fact, at) =>
+    repeated.filter((name) => name in fact).map((name) => `/facts/${at}/${name}`),
+  );
+  const facts = whole.facts.map((fact) => without(fact, repeated));
+  return { ...whole, facts, left_out: { members, path: pathOf(group, entry.index) } };
 }
 
 function without(members: object, names: readonly string[]): Readonly<Record<string, unknown>> {
   return Object.fromEntries(Object.entries(members).filter(([name]) => !names.includes(name)));
 }
 
-function shorterText(entry: EntryJson, group: string, bytes: number): string {
+function shorterText(entry: Shortened, bytes: number): string {
   const text = JSON.stringify(entry);
   return fits(text, bytes)
     ? text
-    : JSON.stringify(dropLargestFields(entry, group, Buffer.byteLength(text) - bytes));
+    : JSON.stringify(dropLargestFields(entry, Buffer.byteLength(text) - bytes));
 }
 
 /** Drops the largest fields of an entry that is `excess` bytes too long. */
-function dropLargestFields(entry: EntryJson, group: string, excess: number): EntryJson {
+function dropLargestFields(entry: Shortened, excess: number): EntryJson {
   const members: string[] = [];
   let left = excess + NOTE_BYTES;
   for (const part of partsOf(entry).toSorted((one, other) => other.bytes - one.bytes)) {
@@ -94,7 +105,9 @@ function dropLargestFields(entry: EntryJson, group: string, excess: number): Ent
     members.push(part.pointer);
     left -= part.bytes;
   }
-  return omitFields(entry, { members, path: pathOf(group, entry.index) });
+  const { members: inFacts, path } = entry.left_out;
+  const all = members.includes('/facts') ? members : [...inFacts, ...members];
+  return omitFields(entry, { members: all, path });
 }
 
 /** The space reserved for the `left_out` field. */

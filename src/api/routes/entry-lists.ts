@@ -7,14 +7,17 @@
  * ```
  */
 import { yieldTurn } from '../../base/real-clock.ts';
-import { decodeEntry } from '../../log/format/command.ts';
 import { PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { EntryCriteria } from '../../projections/history/entry-matcher.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import { searchHistory, type SearchStep } from '../../protocols/group/history-search.ts';
 import type { IndexRange, RecordedEntry } from '../../protocols/group/history.ts';
-import type { NameMatcher } from '../validation/glob.ts';
-import { entryText, decodeRecordedEntry, fullEntryText } from '../endpoint/entry-text.ts';
+import {
+  entryText,
+  decodeRecordedEntry,
+  unrepeatedEntryText,
+  wholeEntryText,
+} from '../endpoint/entry-text.ts';
 
 /** The maximum size of a response, regardless of `limit`. The first entry is included even if it is larger. */
 export const RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
@@ -27,8 +30,12 @@ const SEARCHED_MAX = 50_000;
 /** Encodes an entry for the response. */
 export type EntryEncoder = (entry: RecordedEntry) => string | Buffer;
 
-export function textOf(recorded: RecordedEntry): string {
-  return fullEntryText(decodeRecordedEntry(recorded));
+export function wholeTextOf(recorded: RecordedEntry): string {
+  return wholeEntryText(decodeRecordedEntry(recorded));
+}
+
+export function unrepeatedTextIn({ id }: Group): EntryEncoder {
+  return (recorded) => unrepeatedEntryText({ ...decodeRecordedEntry(recorded), group: id.id });
 }
 
 export function bytesOf({ frame, outcome }: RecordedEntry): Buffer {
@@ -43,7 +50,6 @@ function lengthPrefixed(bytes: Uint8Array): readonly Uint8Array[] {
 
 interface Scan extends EntryCriteria, IndexRange {
   readonly limit: number;
-  readonly type?: NameMatcher | undefined;
   /** Ends the scan early, when nobody waits for the result any more. */
   readonly gone?: AbortSignal | undefined;
 }
@@ -55,14 +61,14 @@ export interface ScanResult {
 }
 
 export async function scan(group: Group, asked: Scan, form: EntryEncoder): Promise<ScanResult> {
-  const { first: from, last: to, subjects, actor } = asked;
+  const { first: from, last: to } = asked;
   const basket = new EntryCollector({ ...asked, form });
-  for await (const step of searchHistory(group.history, { from, to, subjects, actor, yieldTurn }))
+  for await (const step of searchHistory(group.history, { ...asked, from, to, yieldTurn }))
     if (!basket.takeAll(step)) break;
   return { entries: basket.entries, covered: Math.max(from - 1, basket.covered) };
 }
 
-interface EntryCollectorOptions extends Pick<Scan, 'limit' | 'type' | 'gone'> {
+interface EntryCollectorOptions extends Pick<Scan, 'limit' | 'gone'> {
   readonly form: EntryEncoder;
 }
 
@@ -87,16 +93,11 @@ class EntryCollector {
     return this.#scanned < SEARCHED_MAX && this.#options.gone?.aborted !== true;
   }
 
-  /** Adds the entry if it matches. Returns whether there is room for more entries. */
+  /** Adds the entry if it fits. Returns whether there is room for more entries. */
   #take(entry: RecordedEntry): boolean {
-    if (this.#wants(entry) && !this.#keep(this.#options.form(entry))) return false;
+    if (!this.#keep(this.#options.form(entry))) return false;
     this.covered = entry.index;
     return this.entries.length < this.#options.limit;
-  }
-
-  #wants({ frame }: RecordedEntry): boolean {
-    const { type } = this.#options;
-    return type === undefined || type(decodeEntry(frame).type);
   }
 
   #keep(form: string | Buffer): boolean {

@@ -1,19 +1,13 @@
-/** The search parameters of the routes that list entries, and the part of the log that a request has to read. */
-import { z } from 'zod';
-import { parseSubjects, SUBJECT_SYNTAX } from '../../base/subject.ts';
+/** Works out the part of the log that a search has to read. */
+import type { z } from 'zod';
 import type { Group } from '../../protocols/group/group.ts';
+import { lastBefore } from '../../protocols/group/history-search.ts';
 import type { IndexRange } from '../../protocols/group/history.ts';
-import { PAST_TIME, resolveTime, TIME_FORMS } from '../endpoint/time-field.ts';
+import { ENTRY_QUERY } from '../endpoint/entry-query.ts';
+import { PAST_TIME, resolveTime } from '../endpoint/time-field.ts';
 
 export const SEARCH = {
-  subject: z
-    .string()
-    .refine((text) => parseSubjects(text) !== undefined, `send ${SUBJECT_SYNTAX}`)
-    .transform((text) => parseSubjects(text) ?? z.NEVER)
-    .optional()
-    .describe(`Only entries whose command or outcome names one of these: ${SUBJECT_SYNTAX}.`),
-  actor: z.string().min(1).max(255).optional().describe('Only entries of this caller.'),
-  since: PAST_TIME.optional().describe(`Only entries at or after this time: ${TIME_FORMS}.`),
+  ...ENTRY_QUERY,
   until: PAST_TIME.optional().describe(
     'Only entries at or before this time, in the forms of `since`.',
   ),
@@ -21,16 +15,21 @@ export const SEARCH = {
 
 type Search = z.output<z.ZodObject<typeof SEARCH>> & { readonly after: number };
 
-export function isSearch({ subject, actor, since, until }: Search): boolean {
-  return [subject, actor, since, until].some((value) => value !== undefined);
+export function isSearch({ fact, subject, actor, since, until }: Search): boolean {
+  return [fact, subject, actor, since, until].some((value) => value !== undefined);
 }
 
 /** The entries to search. No entry after `last` up to `end` can match. */
 export interface SearchRange extends IndexRange {
   readonly end: number;
+  /** Whether the range leaves out trimmed entries that might have matched. */
+  readonly isTrimmed: boolean;
 }
 
-/** Narrows the range by time. A search without a cursor starts at the oldest kept entry. */
+/**
+ * Narrows the range by time. A search without a cursor starts at the oldest kept entry. A trimmed cursor is kept, so
+ * that the gap is reported.
+ */
 export async function searchRange(
   group: Group,
   { after, since, until }: Search,
@@ -38,13 +37,13 @@ export async function searchRange(
   const { history } = group;
   const now = group.now();
   const { first: oldest, last: end } = await history.applied();
-  const before =
-    since === undefined ? oldest - 1 : await history.indexAt(resolveTime(since, now) - 1);
+  const before = since === undefined ? 0 : await lastBefore(history, resolveTime(since, now));
   const last = until === undefined ? end : await history.indexAt(resolveTime(until, now));
-  return { first: startOf(after, before, oldest), last: Math.min(last, end), end };
+  return { ...startOf(Math.max(after, before), oldest), last: Math.min(last, end), end };
 }
 
-/** A trimmed cursor is kept, so that the gap is reported, unless a kept entry is still before `since`. */
-function startOf(after: number, before: number, oldest: number): number {
-  return (after === 0 || before >= oldest ? Math.max(after, before) : after) + 1;
+function startOf(after: number, oldest: number): Pick<SearchRange, 'first' | 'isTrimmed'> {
+  return after === 0
+    ? { first: oldest, isTrimmed: oldest > 1 }
+    : { first: after + 1, isTrimmed: false };
 }

@@ -13,7 +13,7 @@ import { firstOfPage, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import type { GroupRow } from '../../projections/groups/group-table.ts';
 import { HISTORY_ID } from '../../projections/state-machine/histories.ts';
 import type { Group } from '../../protocols/group/group.ts';
-import { TYPE_FILTER } from '../validation/type-filter.ts';
+import { criteriaOf, wantsWholeEntries } from '../endpoint/entry-query.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { Groups, LogEntry, LogPage, LogRange, LogStats } from '../responses/log.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
@@ -28,7 +28,8 @@ import {
   type ScanResult,
   pageTexts,
   scan,
-  textOf,
+  unrepeatedTextIn,
+  wholeTextOf,
 } from './entry-lists.ts';
 import { COUNT, GROUP_NAME, INDEX, LIMIT, MAIN, WAIT } from '../endpoint/fields.ts';
 import { OTHER_GROUPS } from './groups.ts';
@@ -46,12 +47,6 @@ function etagOf({ id, machine }: Group, index: number): string {
   return life === 0 ? `"${index}"` : `"${life}-${index}"`;
 }
 
-const TYPES = TYPE_FILTER.transform(({ matches }) => matches)
-  .optional()
-  .describe(
-    'Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.',
-  );
-
 const GROUP_QUERY = {
   group: GROUP_NAME.optional().describe(
     'The group whose log to read, such as `job/7`; by default, `main`.',
@@ -64,7 +59,6 @@ const RANGE = {
     'The history that `after` is of: the header `Quorate-History` of the answer before.',
   ),
   limit: LIMIT.default(100).describe('The most entries to return.'),
-  type: TYPES,
   ...SEARCH,
   wait: WAIT,
 };
@@ -77,28 +71,33 @@ async function entries(asked: Range): Promise<Reply> {
   const find = isSearch(asked.query) ? search : list;
   return asked.incoming.headers['accept'] === OCTETS
     ? octets(await find(asked, bytesOf))
-    : json(asked, await find(asked, textOf));
+    : json(asked, await find(asked, textFormOf(asked)));
 }
 
-function list({ group, query: range }: Range, form: EntryEncoder): Promise<ScanResult> {
-  const { after, limit, type } = range;
+function textFormOf({ group, query: range, incoming }: Range): EntryEncoder {
+  return wantsWholeEntries(range, incoming.headers) ? wholeTextOf : unrepeatedTextIn(group);
+}
+
+interface Found extends ScanResult {
+  /** Whether trimmed entries might have matched. */
+  readonly isTrimmed?: boolean;
+}
+
+function list({ group, query: range }: Range, form: EntryEncoder): Promise<Found> {
+  const { after, limit } = range;
   const last = Math.min(after + SCANNED_MAX, group.history.stored.last);
-  return scan(group, { first: after + 1, last, limit, type }, form);
+  return scan(group, { ...criteriaOf(range), first: after + 1, last, limit }, form);
 }
 
 async function search(
   { group, query: range, incoming }: Range,
   form: EntryEncoder,
-): Promise<ScanResult> {
-  const { subject: subjects, actor, limit, type } = range;
-  const { first, last, end } = await searchRange(group, range);
-  const found = await scan(
-    group,
-    { first, last, subjects, actor, limit, type, gone: incoming.gone() },
-    form,
-  );
+): Promise<Found> {
+  const { first, last, end, isTrimmed } = await searchRange(group, range);
+  const asked = { ...criteriaOf(range), first, last, limit: range.limit, gone: incoming.gone() };
+  const { entries: found, covered } = await scan(group, asked, form);
   // Timestamps never decrease, so a search that has passed `until` has covered the whole log.
-  return found.covered < last ? found : { ...found, covered: Math.max(found.covered, end) };
+  return { entries: found, covered: covered < last ? covered : Math.max(covered, end), isTrimmed };
 }
 
 /** Checks the client's cursor, then long-polls until an entry follows `after` or the wait expires. */
@@ -133,10 +132,14 @@ async function waitForEntries({
   return waited === 'cut-off' ? CUT_OFF : undefined;
 }
 
-function json({ group, query: range }: Range, { entries: found, covered }: ScanResult): Reply {
+function json(
+  { group, query: range }: Range,
+  { entries: found, covered, isTrimmed }: Found,
+): Reply {
   const head = group.machine.position.index;
   const oldest = isSearch(range) ? `,"oldest":${group.history.stored.first}` : '';
-  return listReply(found, `"covered":${covered},"head":${head}${oldest}`);
+  const trimmed = isTrimmed === true ? ',"trimmed":true' : '';
+  return listReply(found, `"covered":${covered},"head":${head}${oldest}${trimmed}`);
 }
 
 /** Builds the response from the already serialized entries, to avoid parsing and serializing them again. */
@@ -163,7 +166,7 @@ async function entry({ group, params }: ReadRequest<typeof ONE, z.ZodRawShape>):
   if (found === undefined)
     return notFound(`entry ${index} yet`, 'the header Quorate-Index names the newest entry');
   const headers = { ...REVALIDATED, etag: etagOf(group, index) };
-  return content(textOf(found), { 'content-type': JSON_TYPE, ...headers });
+  return content(wholeTextOf(found), { 'content-type': JSON_TYPE, ...headers });
 }
 
 const PAGE = { page: INDEX.describe('The number of the page, from 0.') };

@@ -1,14 +1,14 @@
 /**
- * The subscribers of a hub that want the same types of entries.
+ * The subscribers of a hub that have the same criteria.
  *
  * Every worker subscribes to cancellations, which are rare. If each entry woke each worker's subscription, a node's load
  * would grow with the square of the fleet. So the hub matches an entry once for each audience, and subscribers skip the
  * entries that did not match without looking at them.
  *
  * After a failover or a restart, a whole fleet resumes at cursors from before the audience began. The first subscribers
- * read that part of the log, and the others skip the entries that these found to be of other types.
+ * read that part of the log, and the others skip the entries that these found not to match.
  */
-import type { NameMatcher } from '../validation/glob.ts';
+import type { DecodedEntry, DecodedMatcher } from '../../projections/history/entry-matcher.ts';
 import { IndexRuns } from './index-runs.ts';
 
 /** A subscriber that is behind by more matching entries than this examines each entry. */
@@ -16,7 +16,7 @@ const MATCHES_MAX = 256;
 
 export class Audience {
   readonly wakes = new Set<() => void>();
-  readonly #matches: NameMatcher | undefined;
+  readonly #matches: DecodedMatcher | undefined;
   /** The indexes of all matching entries after `#since`, in ascending order. */
   #matched: number[] = [];
   #since: number;
@@ -24,13 +24,13 @@ export class Audience {
   #unmatched = new IndexRuns();
 
   /** @param since the index of the newest entry that is already applied */
-  constructor(matches: NameMatcher | undefined, since: number) {
+  constructor(matches: DecodedMatcher | undefined, since: number) {
     this.#matches = matches;
     this.#since = since;
   }
 
-  wants(type: string): boolean {
-    return this.#matches === undefined || this.#matches(type);
+  wants(decoded: DecodedEntry): boolean {
+    return this.#matches === undefined || this.#matches(decoded);
   }
 
   recordMatch(index: number): void {
@@ -38,8 +38,9 @@ export class Audience {
     else if (this.#matched.push(index) > MATCHES_MAX) this.#since = this.#matched.shift() as number;
   }
 
-  recordMismatch(index: number): void {
-    this.#unmatched.add(index);
+  /** Records that no entry above `after`, up to `last`, matches. */
+  recordMismatches(after: number, last: number): void {
+    if (last > after) this.#unmatched.add(last, after);
   }
 
   /** Forgets all matches, because the entries up to `since` were replaced by a snapshot. */

@@ -1,35 +1,37 @@
 /**
  * A batch holds consecutive entries that match a filter. It is encoded as JSON once and shared by all its subscribers.
  */
-import type { NameMatcher } from '../validation/glob.ts';
-import { ENTRY_BYTES_MAX } from '../endpoint/entry-text.ts';
+import { decodeEntry, type Entry } from '../../log/format/command.ts';
+import { DecodedEntry, type DecodedMatcher } from '../../projections/history/entry-matcher.ts';
+import type { Outcome } from '../../projections/state-machine/outcome.ts';
+import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
+import type { RecordedEntry } from '../../protocols/group/history.ts';
+import { ENTRY_BYTES_MAX, entryText, wholeEntryText } from '../endpoint/entry-text.ts';
+import type { Filter } from './filter.ts';
 
 /** The limits of one frame. An entry that would push a frame over the client's size limit starts a new frame. */
 export const BATCH_ENTRIES_MAX = 256;
 export const BATCH_BYTES_MAX = 256 * 1024;
 
-/** Selects the entries for a subscriber. Filters with the same `text` are equivalent. */
-export interface Filter {
-  readonly text: string;
-  /** The predicate on the entry type, or undefined to match all entries. */
-  readonly matches: NameMatcher | undefined;
-  /** Filters with the same `types` have the same `matches`. Default: `text`. */
-  readonly types?: string;
-  /** A further predicate on the entries whose type matches. */
-  readonly admits?: (item: Item) => boolean;
+/** An entry that can be put into a batch. */
+export class Item extends DecodedEntry<Outcome> {
+  readonly #group: string;
+
+  constructor(group: string, entry: Entry, decode: () => Outcome) {
+    super(entry, decode);
+    this.#group = group;
+  }
+
+  /** Returns the entry as JSON, of at most ENTRY_BYTES_MAX bytes unless it must be whole. */
+  json(isWhole: boolean): string {
+    const sent = { entry: this.entry, outcome: this.outcome, group: this.#group };
+    return isWhole ? wholeEntryText(sent) : entryText(sent);
+  }
 }
 
-export const EVERYTHING: Filter = { text: '*', matches: undefined };
-
-/** An entry that can be put into a batch. */
-export interface Item {
-  readonly index: number;
-  readonly at: number;
-  readonly type: string;
-  /** The item of work that the command names, if any. */
-  readonly work_id?: string | undefined;
-  /** Returns the entry as JSON of at most ENTRY_BYTES_MAX bytes. */
-  json(): string;
+export function storedItem(group: string, { frame, outcome }: RecordedEntry): Item {
+  const entry = decodeEntry(frame);
+  return new Item(group, entry, () => decodeOutcome(outcome, entry.data));
 }
 
 export interface Batch {
@@ -46,14 +48,16 @@ export const NO_ITEMS = Buffer.alloc(0);
 
 /** Collects entries until a frame is full. */
 export class BatchBuilder {
-  readonly #matches: NameMatcher | undefined;
-  readonly #admits: (item: Item) => boolean;
+  readonly #matches: DecodedMatcher | undefined;
+  readonly #admits: DecodedMatcher;
+  readonly #isWhole: boolean;
   #texts: string[] = [];
   #bytes = 0;
   #covered = 0;
   #at = 0;
 
-  constructor({ matches, admits = () => true }: Filter) {
+  constructor({ matches, admits = () => true, isWhole = false }: Filter) {
+    this.#isWhole = isWhole;
     this.#admits = admits;
     this.#matches = matches;
   }
@@ -63,9 +67,9 @@ export class BatchBuilder {
    * entry.
    */
   tryAdd(item: Item): boolean {
-    if (this.#isFull || (this.#wants(item) && !this.#keep(item.json()))) return false;
-    this.#covered = item.index;
-    this.#at = item.at;
+    if (this.#isFull || (this.#wants(item) && !this.#keep(item.json(this.#isWhole)))) return false;
+    this.#covered = item.entry.index;
+    this.#at = item.entry.at;
     return true;
   }
 
@@ -80,7 +84,7 @@ export class BatchBuilder {
   }
 
   #wants(item: Item): boolean {
-    return (this.#matches === undefined || this.#matches(item.type)) && this.#admits(item);
+    return (this.#matches === undefined || this.#matches(item)) && this.#admits(item);
   }
 
   #keep(text: string): boolean {

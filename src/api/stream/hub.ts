@@ -8,15 +8,16 @@
  * ```
  *
  * There are no per-subscriber queues, so a slow subscriber costs only a cursor. Nothing is cached or encoded while
- * there are no subscribers. An entry wakes only the subscribers that want its type (`audience.ts`).
+ * there are no subscribers. An entry wakes only the subscribers whose criteria it meets (`audience.ts`).
  */
 import { BEGIN_HISTORY } from '../../projections/state-machine/histories.ts';
 import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
 import { memoryOf } from '../../projections/tables/row-bytes.ts';
 import type { Group } from '../../protocols/group/group.ts';
-import { entryText } from '../endpoint/entry-text.ts';
+import { ENTRY_BYTES_MAX, fits } from '../endpoint/entry-text.ts';
 import { Audience } from './audience.ts';
-import { type Batch, EVERYTHING, type Filter, BatchBuilder, type Item } from './batch.ts';
+import { type Batch, BatchBuilder, Item } from './batch.ts';
+import { EVERYTHING, type Filter } from './filter.ts';
 
 const RING_ENTRIES = 8192;
 /** The memory limits of the ring for `main` and for other groups, of which a node can have thousands. */
@@ -36,33 +37,37 @@ const nextTurn: TaskScheduler = (task) => {
 };
 
 /** A cached entry, encoded on first use. */
-class RecentEntry implements Item {
-  readonly index: number;
-  readonly at: number;
-  readonly type: string;
-  readonly work_id: string | undefined;
-  readonly bytes: number;
-  readonly #group: string;
-  #applied: Pick<AppliedEntry, 'entry' | 'outcome'> | undefined;
-  #json = '';
+class RecentEntry extends Item {
+  /** The estimated memory, including the texts that are encoded so far. */
+  bytes = 0;
+  readonly #onGrowth: (bytes: number) => void;
+  #whole: string | undefined;
+  #short: string | undefined;
 
-  constructor(group: string, applied: AppliedEntry, bytes: number) {
-    this.#group = group;
-    this.index = applied.entry.index;
-    this.at = applied.entry.at;
-    this.type = applied.entry.type;
-    this.work_id = applied.entry.data['work_id'] as string | undefined;
-    this.bytes = bytes;
-    // Drop `changes`, which would keep deleted rows in memory.
-    this.#applied = { entry: applied.entry, outcome: applied.outcome };
+  /** Does not keep `changes`, which would keep deleted rows in memory. */
+  constructor(group: string, { entry, outcome }: AppliedEntry, onGrowth: (bytes: number) => void) {
+    super(group, entry, () => outcome);
+    this.#onGrowth = onGrowth;
   }
 
-  json(): string {
-    if (this.#applied === undefined) return this.#json;
-    const { entry, outcome } = this.#applied;
-    this.#json = entryText({ entry, outcome, group: this.#group });
-    this.#applied = undefined;
-    return this.#json;
+  override json(isWhole: boolean): string {
+    this.#whole ??= this.#counted(super.json(true));
+    if (isWhole || fits(this.#whole, ENTRY_BYTES_MAX)) return this.#whole;
+    return this.#shortened();
+  }
+
+  grow(bytes: number): void {
+    this.bytes += bytes;
+    this.#onGrowth(bytes);
+  }
+
+  #shortened(): string {
+    return (this.#short ??= this.#counted(super.json(false)));
+  }
+
+  #counted(text: string): string {
+    this.grow(text.length);
+    return text;
   }
 }
 
@@ -70,7 +75,7 @@ export class Hub {
   readonly #group: Group;
   readonly #soon: TaskScheduler;
   readonly #bytesMax: number;
-  /** The audiences, by the types that they want. */
+  /** The audiences, by their criteria. */
   readonly #audiences = new Map<string, Audience>();
   /** The audiences for which entries were applied since the last wake-up. */
   readonly #notified = new Set<Audience>();
@@ -82,6 +87,7 @@ export class Hub {
   #first = 0;
   #last = 0;
   #bytes = 0;
+  readonly #onGrowth = (bytes: number): void => void (this.#bytes += bytes);
   #unlisten: () => void = () => undefined;
   /** Cancels the scheduled wake-up. Undefined if none is scheduled. */
   #callOff: (() => void) | undefined;
@@ -97,32 +103,31 @@ export class Hub {
   }
 
   /**
-   * Subscribes `wake`, which is called soon after entries of the filter's types are applied. Returns a function that
+   * Subscribes `wake`, which is called soon after entries that match the filter are applied. Returns a function that
    * unsubscribes.
    */
   join(wake: () => void, filter: Filter = EVERYTHING): () => void {
     if (this.#subscribers === 0) this.#open();
-    const types = typesOf(filter);
-    const audience = this.#audiences.get(types) ?? new Audience(filter.matches, this.#last);
-    this.#audiences.set(types, audience);
+    const key = audienceOf(filter);
+    const audience = this.#audiences.get(key) ?? new Audience(filter.matches, this.#last);
+    this.#audiences.set(key, audience);
     audience.wakes.add(wake);
     this.#subscribers += 1;
     return () => {
       if (!audience.wakes.delete(wake)) return;
-      if (audience.wakes.size === 0) this.#audiences.delete(types);
+      if (audience.wakes.size === 0) this.#audiences.delete(key);
       this.#leave(wake);
     };
   }
 
-  /** Returns the index to which a subscriber's cursor can move because the entries in between are of other types. */
+  /** Returns the index to which a subscriber's cursor can move because the entries in between do not match. */
   skip(after: number, filter: Filter): number {
-    return this.#audiences.get(typesOf(filter))?.skip(after, this.#last) ?? after;
+    return this.#audiences.get(audienceOf(filter))?.skip(after, this.#last) ?? after;
   }
 
-  /** Takes note of an entry that a subscriber has read from the log, so that others with its types need not read it. */
-  noteRead({ index, type }: Item, filter: Filter): void {
-    const audience = this.#audiences.get(typesOf(filter));
-    if (audience !== undefined && !concerns(type, audience)) audience.recordMismatch(index);
+  /** Records that a subscriber has read the log and found no match, so that its audience need not read that part. */
+  noteMismatches(after: number, last: number, filter: Filter): void {
+    this.#audiences.get(audienceOf(filter))?.recordMismatches(after, last);
   }
 
   /** Reports whether the ring holds all applied entries after this index. */
@@ -176,21 +181,20 @@ export class Hub {
   }
 
   #push(applied: AppliedEntry, frame: Buffer): void {
-    const bytes =
-      Math.max(frame.length, memoryOf(applied.entry.data)) + applied.outcomeBytes.length;
-    const entry = new RecentEntry(this.#group.id.id, applied, bytes);
-    this.#makeRoomFor(entry.index);
-    this.#ring[entry.index % RING_ENTRIES] = entry;
-    this.#last = entry.index;
-    this.#bytes += entry.bytes;
+    const { index, data } = applied.entry;
+    const entry = new RecentEntry(this.#group.id.id, applied, this.#onGrowth);
+    this.#makeRoomFor(index);
+    this.#ring[index % RING_ENTRIES] = entry;
+    this.#last = index;
+    entry.grow(Math.max(frame.length, memoryOf(data)) + applied.outcomeBytes.length);
     while (this.#bytes > this.#bytesMax) this.#drop();
     this.#announce(entry);
   }
 
-  #announce({ index, type }: RecentEntry): void {
+  #announce(recent: RecentEntry): void {
     for (const audience of this.#audiences.values())
-      if (concerns(type, audience)) {
-        audience.recordMatch(index);
+      if (concerns(recent, audience)) {
+        audience.recordMatch(recent.entry.index);
         this.#notify(audience);
       }
   }
@@ -262,10 +266,10 @@ export class Hub {
 }
 
 /** A new history ends every subscription, whatever its filter. */
-function concerns(type: string, audience: Audience): boolean {
-  return type === BEGIN_HISTORY || audience.wants(type);
+function concerns(item: Item, audience: Audience): boolean {
+  return item.entry.type === BEGIN_HISTORY || audience.wants(item);
 }
 
-function typesOf({ text, types = text }: Filter): string {
-  return types;
+function audienceOf({ text, audience = text }: Filter): string {
+  return audience;
 }

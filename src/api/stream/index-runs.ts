@@ -5,18 +5,22 @@ export const RUNS_MAX = 256;
 /** The indexes above `after`, up to and including `last`. */
 interface Run {
   readonly after: number;
-  last: number;
+  readonly last: number;
 }
 
 export class IndexRuns {
   /** In ascending order. No two runs touch. */
   readonly #runs: Run[] = [];
 
-  add(index: number): void {
-    const place = this.#placeOf(index - 1);
-    const run = this.#runs[place];
-    if (run !== undefined && run.last >= index - 1) this.#extend(place, run, index);
-    else this.#insert(place + 1, index);
+  /** Adds the indexes above `after`, up to and including `last`. */
+  add(last: number, after = last - 1): void {
+    const from = this.#runs.findLastIndex((run) => run.last < after) + 1;
+    const touched = this.#runs.slice(from, this.#placeOf(last) + 1);
+    this.#runs.splice(from, touched.length, {
+      after: Math.min(after, ...touched.map((run) => run.after)),
+      last: Math.max(last, ...touched.map((run) => run.last)),
+    });
+    if (this.#runs.length > RUNS_MAX) this.#runs.shift();
   }
 
   /** Returns the highest index such that the set holds all indexes above `after` up to it. */
@@ -27,20 +31,5 @@ export class IndexRuns {
   /** Returns the place of the last run that begins at or before this cursor, or -1. */
   #placeOf(cursor: number): number {
     return this.#runs.findLastIndex(({ after }) => after <= cursor);
-  }
-
-  #insert(place: number, index: number): void {
-    const run = { after: index - 1, last: index };
-    this.#runs.splice(place, 0, run);
-    this.#extend(place, run, index);
-    if (this.#runs.length > RUNS_MAX) this.#runs.shift();
-  }
-
-  #extend(place: number, run: Run, index: number): void {
-    run.last = Math.max(run.last, index);
-    const next = this.#runs[place + 1];
-    if (next?.after !== run.last) return;
-    run.last = next.last;
-    this.#runs.splice(place + 1, 1);
   }
 }

@@ -2,8 +2,9 @@
  * `GET /v1/stream` is the websocket that delivers entries and their outcomes as they are applied.
  *
  * ```
- *  ?group=main&after=<index>|head|none&history=<id>&type=<globs>&answers=full|brief
- *  ◀ subscribed ◀ progress ◀ entries … ◀ progress (every 5 s)      ▶ propose | get | call … ◀ proposed | got | answered | refused
+ *  ?group=main&after=<index>|head|none&history=<id>&fact=<globs>&subject=…&answers=full|brief
+ *  ◀ subscribed ◀ progress ◀ entries … ◀ caught_up ◀ progress (every 5 s)
+ *  ▶ propose | get | call … ◀ proposed | got | answered | refused
  * ```
  *
  * With `after=none`, the stream carries only responses. An invalid query is rejected over HTTP before the upgrade, as
@@ -33,10 +34,10 @@ import type { CallHandler } from '../endpoint/call-router.ts';
 import { GROUP_NAME, INDEX, MAIN } from '../endpoint/fields.ts';
 import { unknownGroup } from '../endpoint/query.ts';
 import type { ServedNode } from '../state/served-node.ts';
-import { TYPE_FILTER } from '../validation/type-filter.ts';
+import { ENTRY_QUERY, wantsWholeEntries } from '../endpoint/entry-query.ts';
 import { FRAME_BYTES_MAX } from '../../base/json.ts';
 import { catchUpToCursor } from './cursor-wait.ts';
-import { EVERYTHING, type Filter } from './batch.ts';
+import { createFilter, type Filter } from './filter.ts';
 import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
 import { machineFilter } from './machine-filter.ts';
@@ -58,14 +59,14 @@ export const STREAM_QUERY = z.strictObject({
   group: GROUP_NAME.default('main'),
   after: z
     .union([z.enum(['head', 'none']), INDEX], 'send a whole number, head or none')
-    .default('head')
+    .optional()
     .describe(
-      'Send the entries after this index; head: only new ones; none: no entries, for clients that only propose.',
+      'Send the entries after this index; head: only new ones; none: no entries, for clients that only propose. The default is head, or 0 with `since`.',
     ),
   history: HISTORY_ID.optional().describe(
     'The history that `after` is of, as the first message says it. The header `Quorate-History` says the same.',
   ),
-  type: TYPE_FILTER.optional().describe('Only these types: a list in which * stands for anything.'),
+  ...ENTRY_QUERY,
   answers: z
     .enum(['full', 'brief'])
     .default('full')
@@ -84,23 +85,26 @@ function streamQueryOf(request: FastifyRequest): StreamQuery {
     ParseResult<StreamQuery>,
     { readonly kind: 'read' }
   >;
-  return { history: said.data, ...value };
+  const entries = wantsWholeEntries(value, request.headers) ? 'whole' : undefined;
+  return { history: said.data, ...value, entries };
 }
 
 function queryIn({ query }: FastifyRequest): ParseResult<StreamQuery> {
   return parseQuery(STREAM_QUERY, query as Readonly<Record<string, unknown>>);
 }
 
-function startIn(group: Group, { after }: StreamQuery): number | 'none' {
+function startOf({ after, since }: StreamQuery): NonNullable<StreamQuery['after']> {
+  return after ?? (since === undefined ? 'head' : 0);
+}
+
+function startIn(group: Group, asked: StreamQuery): number | 'none' {
+  const after = startOf(asked);
   return after === 'head' ? group.machine.position.index : after;
 }
 
-function filterFor(
-  { node }: Caller,
-  group: Group,
-  { type = EVERYTHING }: { readonly type?: Filter | undefined },
-): Filter {
-  return node === undefined ? type : machineFilter(type, node, group);
+function filterFor({ node }: Caller, group: Group, asked: StreamQuery): Filter {
+  const filter = createFilter(asked, { now: group.now(), isWhole: asked.entries === 'whole' });
+  return node === undefined ? filter : machineFilter(filter, node, group);
 }
 
 function checkGroup({ node }: Caller, { group }: StreamQuery): Problem | undefined {

@@ -2,8 +2,8 @@
  * Tracks one subscriber's cursor in the log of a group and sends it entries, from the hub or from the log.
  *
  * ```
- *                ┌──────── the cursor is within the hub: caught_up ───────┐
- *  subscribed ─▶ catchup: reads the log at the client's pace              ▼
+ *                ┌────── the cursor is at the newest entry: caught_up ────┐
+ *  subscribed ─▶ catchup: from the log, then from the hub                 ▼
  *                ▲                                                      live: batches from the hub
  *                └──────── the hub evicted the next entry: fell_behind ───┘
  *                │
@@ -17,14 +17,13 @@
  * client stops reading and resumes later.
  */
 import { Compacted } from '../../log/format/log-error.ts';
-import { decodeEntry } from '../../log/format/command.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
-import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../protocols/group/history.ts';
 import type { NodeMemory } from '../../protocols/group/node-memory.ts';
-import { entryText } from '../endpoint/entry-text.ts';
-import { type Batch, type Filter, BatchBuilder, type Item, NO_ITEMS } from './batch.ts';
+import { type BacklogStep, readBacklog, skipToSince } from './backlog.ts';
+import { type Batch, BatchBuilder, NO_ITEMS, storedItem } from './batch.ts';
+import type { Filter } from './filter.ts';
 import type { Hub } from './hub.ts';
 import type { FrameSender } from './frame-sender.ts';
 
@@ -36,7 +35,7 @@ const LOOK_AGAIN_MS: Milliseconds = 10;
 /** The delay before retrying when the node's replay or response budget is exhausted. */
 const NEXT_TURN_MS: Milliseconds = 100;
 /** The estimated memory of a replay of large entries: one chunk, its page of outcomes, and the store's read-ahead. */
-const REPLAY_BYTES = 8 * 1024 * 1024;
+export const REPLAY_BYTES = 8 * 1024 * 1024;
 
 export interface SubscriptionOptions {
   readonly group: Group;
@@ -68,7 +67,7 @@ type State = 'live' | 'catchup' | 'stopped';
 
 export class Subscription {
   readonly #options: SubscriptionOptions;
-  #state: State;
+  #state: State = 'catchup';
   /** The last index examined, and its timestamp. */
   #covered: number;
   #coveredAt: number;
@@ -87,7 +86,6 @@ export class Subscription {
     this.#covered = options.after;
     this.#told = options.after;
     this.#coveredAt = options.clock.now();
-    this.#state = 'live';
   }
 
   /** The index after which the client should resume. */
@@ -99,14 +97,13 @@ export class Subscription {
     const { hub, group, after, outlet, oldest, filter } = this.#options;
     this.#history = group.lineage.history;
     this.#leave = hub.join(() => this.pump(), filter);
-    if (!hub.covers(after)) this.#state = 'catchup';
     outlet.sendMessage({
       kind: 'subscribed',
       id: IMPLICIT,
       after,
       head: group.machine.position.index,
       oldest,
-      mode: this.#state,
+      mode: hub.covers(after) ? 'live' : 'catchup',
       ...(this.#history === undefined ? {} : { history: this.#history }),
     });
     this.progress();
@@ -120,7 +117,7 @@ export class Subscription {
   /** Sends a `progress` message, which also serves as the heartbeat. */
   progress(): void {
     const { group, outlet, clock } = this.#options;
-    this.#skipOtherTypes();
+    this.#skipMismatches();
     const head = group.machine.position.index;
     const entries = head - this.#covered;
     const ms = entries === 0 ? 0 : Math.max(0, clock.now() - this.#coveredAt);
@@ -137,7 +134,7 @@ export class Subscription {
   /** Sends entries while the send buffer has room. Called when entries are applied and when the buffer drains. */
   pump(): void {
     this.#room();
-    this.#skipOtherTypes();
+    this.#skipMismatches();
     if (this.#isBusy) return;
     if (this.#options.hub.covers(this.#covered)) this.#fromHub();
     else this.#catchUp();
@@ -157,20 +154,22 @@ export class Subscription {
   }
 
   /** Moves the cursor over the entries for which the hub did not wake this subscriber. The hub may have evicted them. */
-  #skipOtherTypes(): void {
+  #skipMismatches(): void {
     const { hub, filter, clock } = this.#options;
     if (this.#isBusy) return;
-    const covered = hub.skip(this.#covered, filter);
-    if (covered > this.#covered)
-      this.#send({ covered, at: clock.now(), count: 0, items: NO_ITEMS });
+    this.#skipTo(hub.skip(this.#covered, filter), clock.now());
+  }
+
+  #skipTo(covered: number, at = this.#coveredAt): void {
+    if (covered > this.#covered && !this.#isStopped)
+      this.#send({ covered, at, count: 0, items: NO_ITEMS });
   }
 
   #fromHub(): void {
     const { hub, filter } = this.#options;
-    this.#becomeLive();
     while (this.#maySend) {
       const batch = hub.batch(this.#covered, filter);
-      if (batch === undefined) return;
+      if (batch === undefined) return this.#becomeLive();
       this.#send(batch);
     }
   }
@@ -232,11 +231,24 @@ export class Subscription {
 
   /** Reads the log until the cursor is within the hub, or up to the entry that was newest when the read began. */
   async #readLog(): Promise<void> {
-    const { group, hub } = this.#options;
-    for await (const chunk of group.history.read(this.#covered + 1, {})) {
-      const isSent = await this.#sendAll(chunk);
-      if (!isSent || hub.covers(this.#covered)) return;
+    const { group, hub, filter } = this.#options;
+    this.#skipTo(await skipToSince(group.history, this.#covered, filter));
+    for await (const step of readBacklog(group.history, this.#covered, filter)) {
+      this.#noteMismatches(step);
+      if (!(await this.#sendAll(step.entries))) return;
+      this.#skipTo(step.covered);
+      if (hub.covers(this.#covered)) return;
     }
+  }
+
+  #noteMismatches({ entries, covered }: BacklogStep): void {
+    const { hub, filter } = this.#options;
+    let after = this.#covered;
+    for (const { index } of entries) {
+      hub.noteMismatches(after, index - 1, filter);
+      after = index;
+    }
+    hub.noteMismatches(after, covered, filter);
   }
 
   /**
@@ -258,13 +270,9 @@ export class Subscription {
 
   /** Sends one frame and returns the number of entries that it covers, which is at least one. */
   #sendFirst(entries: readonly RecordedEntry[]): number {
-    const { filter, group, hub } = this.#options;
+    const { filter, group } = this.#options;
     const gathering = new BatchBuilder(filter);
-    const left = entries.findIndex((recorded) => {
-      const item = itemOf(recorded, group.id.id);
-      hub.noteRead(item, filter);
-      return !gathering.tryAdd(item);
-    });
+    const left = entries.findIndex((entry) => !gathering.tryAdd(storedItem(group.id.id, entry)));
     this.#send(gathering.batch());
     return left === -1 ? entries.length : left;
   }
@@ -300,12 +308,4 @@ export class Subscription {
     const known = snapshot === undefined ? {} : { snapshot };
     return { kind: 'compacted', requested: this.#covered, oldest, ...known };
   }
-}
-
-function itemOf({ frame, outcome }: RecordedEntry, group: string): Item {
-  const entry = decodeEntry(frame);
-  const { index, at, type, data } = entry;
-  // Encode lazily, because the filter may exclude most entries.
-  const json = (): string => entryText({ entry, outcome: decodeOutcome(outcome, data), group });
-  return { index, at, type, work_id: data['work_id'] as string | undefined, json };
 }

@@ -1,4 +1,5 @@
-/** Searches the applied entries of a group by subject and actor. It reads only what the history's filters leave. */
+/** Searches the applied entries of a group by the criteria of `entry-matcher.ts`. It reads only what the history's filters leave. */
+import type { Milliseconds } from '../../base/time.ts';
 import { decodeEntry, type Entry } from '../../log/format/command.ts';
 import {
   createEntryMatcher,
@@ -40,7 +41,7 @@ export function actorKey(actor: string): string {
 }
 
 /**
- * Yields the matching entries in steps. The last step covers the end of the range.
+ * Yields the matching entries in steps. The last step covers the end of the range, unless a snapshot is being installed.
  * @throws Compacted if `from` was trimmed, or if trimming overtakes the search.
  * @throws the reason of `signal`.
  */
@@ -55,6 +56,12 @@ export async function* searchHistory(
   yield* query.newestFirst === true
     ? searchBackwards(scan, parts, range)
     : searchForwards(scan, parts, range);
+}
+
+/** Returns the index of the last kept entry before a time, or 0 if no kept entry is that old. */
+export async function lastBefore(history: History, time: Milliseconds): Promise<number> {
+  const index = await history.indexAt(time - 1);
+  return index < history.stored.first ? 0 : index;
 }
 
 export interface FoundEntry {
@@ -109,7 +116,7 @@ async function* searchForwards(
   parts: readonly IndexRange[],
   range: IndexRange,
 ): AsyncGenerator<SearchStep> {
-  for (const part of parts) yield* scanRange(scan, part);
+  for (const part of parts) if ((yield* scanRange(scan, part)) < part.last) return;
   yield { entries: [], covered: range.last, scanned: 0 };
 }
 
@@ -141,10 +148,11 @@ async function scanWindow(scan: Scan, window: IndexRange): Promise<SearchStep> {
   };
 }
 
+/** Returns the last index that was read. */
 async function* scanRange(
   { history, query, matches }: Scan,
   { first, last }: IndexRange,
-): AsyncGenerator<SearchStep> {
+): AsyncGenerator<SearchStep, number> {
   let covered = first - 1;
   for await (const chunk of history.read(first, { to: last, bytes: SLICE_BYTES })) {
     query.signal?.throwIfAborted();
@@ -152,4 +160,5 @@ async function* scanRange(
     yield { entries: chunk.filter(matches), covered, scanned: chunk.length };
     await query.yieldTurn();
   }
+  return covered;
 }

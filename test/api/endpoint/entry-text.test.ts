@@ -34,14 +34,14 @@ test('an entry that would be too long for a frame carries its result once', () =
   const sent = read(completed(result));
   expect(sent.data['result']).toEqual(result);
   expect(sent.facts).toEqual([{ type: 'work_completed', work_id: 'w', token: 3 }]);
-  expect(sent.left_out).toBeUndefined();
+  expect(sent.left_out).toEqual({ members: ['/facts/0/result'], path: '/v1/log/7' });
 });
 
 test('what is too long even so is left out, and the entry says where all of it is read', () => {
   const sent = read(completed({ text: '€'.repeat(400_000) }), 'job/a');
   expect(sent.data).toEqual({ work_id: 'w', token: 3 });
   expect(sent.left_out).toEqual({
-    members: ['/data/result'],
+    members: ['/facts/0/result', '/data/result'],
     path: '/v1/groups/job%2Fa/log/7',
   });
 });

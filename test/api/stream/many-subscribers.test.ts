@@ -1,6 +1,7 @@
 /** The work that a node does for its subscribers must not grow with the product of subscribers and entries. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Audience } from '../../../src/api/stream/audience.ts';
+import { createFilter } from '../../../src/api/stream/filter.ts';
 import { Hub, WAKES_MAX } from '../../../src/api/stream/hub.ts';
 import { machineFilter } from '../../../src/api/stream/machine-filter.ts';
 import { BEATS_MAX } from '../../../src/api/stream/stream.ts';
@@ -9,7 +10,10 @@ import { Listening } from '../../support/api/listening.ts';
 import { type NodeChanges, startNode } from '../../support/api/running-node.ts';
 import { Timers } from '../timers.ts';
 
-const CANCELLATIONS = TYPE_FILTER.parse('cancel_work');
+const CANCELLATIONS = createFilter(
+  { type: TYPE_FILTER.parse('cancel_work') },
+  { now: 0, isWhole: false },
+);
 
 async function setUp(changes?: NodeChanges) {
   const node = await startNode(changes);
@@ -40,7 +44,7 @@ test('a subscriber stays live while entries of other types pass through the hub 
   const { server, group, propose } = await setUp({ served: { clock: timers.clock } });
   const url = await server.listen({ port: 0, host: '127.0.0.1' });
   const listening = await Listening.connect(url, 'after=head&type=cancel_work');
-  await listening.hears('progress');
+  await listening.hears('caught_up');
   const config = { text: 'x'.repeat(900_000) };
   for (let place = 0; place < 20; place++)
     await propose('add_work', { work_id: `w${place}`, config });
@@ -51,7 +55,7 @@ test('a subscriber stays live while entries of other types pass through the hub 
   timers.pass(5_000);
   await listening.hears('progress', 2);
   expect(listening.indices).toHaveLength(1);
-  expect(listening.heard.slice(2)).toMatchObject([
+  expect(listening.heard.slice(3)).toMatchObject([
     { kind: 'entries', prev: 1 },
     { kind: 'progress', covered },
   ]);

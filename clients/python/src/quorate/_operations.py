@@ -3248,10 +3248,12 @@ def read_log(
     after: Optional[int] = None,
     history: Optional[str] = None,
     limit: Optional[int] = None,
+    fact: Optional[Union[str, Sequence[str]]] = None,
     type: Optional[Union[str, Sequence[str]]] = None,
     subject: Optional[str] = None,
     actor: Optional[str] = None,
     since: Optional[Time] = None,
+    entries: Optional[Literal["whole"]] = None,
     until: Optional[Time] = None,
     wait: Optional[float] = None,
     group: Optional[str] = None,
@@ -3267,10 +3269,12 @@ def read_log(
         after: Return entries after this index.
         history: The history that `after` is of: the header `Quorate-History` of the answer before.
         limit: The most entries to return.
-        type: Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.
+        fact: Only entries with one of these facts: a comma-separated list in which * stands for anything, such as `work_failed,lock_*`.
+        type: Only these commands, whatever they led to: a comma-separated list in which * stands for anything.
         subject: Only entries whose command or outcome names one of these: kind:id, such as work:w1, or up to 100 of them between commas; the kinds are work, queue, machine, lock, owner, assignment, job, datacenter, workflow, group, training, webhook, gpu.
         actor: Only entries of this caller.
         since: Only entries at or after this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
+        entries: Never shorten an entry. The header `Quorate-Entries: whole` says the same.
         until: Only entries at or before this time, in the forms of `since`.
         wait: The longest time to wait for new entries, such as 30s.
         group: The group whose log to read, such as `job/7`; by default, `main`.
@@ -3280,7 +3284,7 @@ def read_log(
         "read",
         "GET",
         "/v1/log",
-        query={"consistency": consistency, "min_index": min_index, "after": after, "history": history, "limit": limit, "type": type, "subject": subject, "actor": actor, "since": since, "until": until, "wait": wait, "group": group},
+        query={"consistency": consistency, "min_index": min_index, "after": after, "history": history, "limit": limit, "fact": fact, "type": type, "subject": subject, "actor": actor, "since": since, "entries": entries, "until": until, "wait": wait, "group": group},
         timeout=timeout,
     )
 
@@ -3375,10 +3379,12 @@ def read_log_of_group(
     after: Optional[int] = None,
     history: Optional[str] = None,
     limit: Optional[int] = None,
+    fact: Optional[Union[str, Sequence[str]]] = None,
     type: Optional[Union[str, Sequence[str]]] = None,
     subject: Optional[str] = None,
     actor: Optional[str] = None,
     since: Optional[Time] = None,
+    entries: Optional[Literal["whole"]] = None,
     until: Optional[Time] = None,
     wait: Optional[float] = None,
     timeout: Optional[float] = None,
@@ -3394,10 +3400,12 @@ def read_log_of_group(
         after: Return entries after this index.
         history: The history that `after` is of: the header `Quorate-History` of the answer before.
         limit: The most entries to return.
-        type: Only these commands: a comma-separated list in which * stands for anything, such as `*_work,*_lock`.
+        fact: Only entries with one of these facts: a comma-separated list in which * stands for anything, such as `work_failed,lock_*`.
+        type: Only these commands, whatever they led to: a comma-separated list in which * stands for anything.
         subject: Only entries whose command or outcome names one of these: kind:id, such as work:w1, or up to 100 of them between commas; the kinds are work, queue, machine, lock, owner, assignment, job, datacenter, workflow, group, training, webhook, gpu.
         actor: Only entries of this caller.
         since: Only entries at or after this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
+        entries: Never shorten an entry. The header `Quorate-Entries: whole` says the same.
         until: Only entries at or before this time, in the forms of `since`.
         wait: The longest time to wait for new entries, such as 30s.
         timeout: Seconds for all attempts together.
@@ -3406,7 +3414,7 @@ def read_log_of_group(
         "read",
         "GET",
         f"/v1/groups/{segment(group)}/log",
-        query={"consistency": consistency, "min_index": min_index, "after": after, "history": history, "limit": limit, "type": type, "subject": subject, "actor": actor, "since": since, "until": until, "wait": wait},
+        query={"consistency": consistency, "min_index": min_index, "after": after, "history": history, "limit": limit, "fact": fact, "type": type, "subject": subject, "actor": actor, "since": since, "entries": entries, "until": until, "wait": wait},
         timeout=timeout,
     )
 
