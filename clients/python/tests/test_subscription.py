@@ -5,7 +5,8 @@ from itertools import islice
 
 import pytest
 
-from quorate import AsyncClient, Client, _subscription
+from quorate import AsyncClient, Client
+from quorate._core import reconnect
 
 from .nodes import PATIENCE_SECONDS, Cluster
 from .relay import Relay
@@ -34,7 +35,7 @@ def test_entries_arrive_once_and_in_order_while_the_leader_is_killed(
 def test_a_silent_connection_is_replaced(
     relay: Relay, urls: list[str], client: Client, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(_subscription, "SILENCE_SECONDS", 0.5)
+    monkeypatch.setattr(reconnect, "SILENCE_SECONDS", 0.5)
     with Client([relay.url, *urls]).subscribe(types=["add_work"]) as entries:
         relay.is_silent = True
         client.work.add(work_id=name, queue=name, config={"text": "é" * 30_000})

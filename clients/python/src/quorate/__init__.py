@@ -6,12 +6,14 @@
     work_id = client.work.add(config={"steps": 100})
     print(client.work.wait(work_id)["result"])
 
-`AsyncClient` has the same methods for asyncio. `quorate.types` has the types of the rows.
+`AsyncClient` has the same methods for asyncio. `quorate.types` has the types of rows and facts, and
+`quorate.changes` those of what a watch yields.
 """
 
-from . import types
+from . import changes, types
 from ._bulk import BulkOutcome
 from ._client import AsyncClient, Client
+from ._feeds import AsyncFeed, Feed, LogPosition
 from ._locks import AsyncLock, Lock
 from ._operations import VERSION
 from ._streams import AsyncStream, Stream
@@ -24,14 +26,17 @@ __version__ = VERSION
 
 __all__ = [
     "AsyncClient",
+    "AsyncFeed",
     "AsyncLock",
     "AsyncStream",
     "AsyncWorker",
     "BulkOutcome",
     "Client",
+    "Feed",
     "FollowedEntry",
     "Lock",
     "LockLost",
+    "LogPosition",
     "QuorateError",
     "Stream",
     "WorkContext",
@@ -39,5 +44,6 @@ __all__ = [
     "WorkFailure",
     "WorkStopped",
     "Worker",
+    "changes",
     "types",
 ]

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import cast
 
-from . import _adding, _bulk, _claims, _dependencies, _output, _waiting
+from . import _adding, _bulk, _claims, _dependencies, _output, _waiting, _watches
 from . import _operations as op
-from ._binding import Area, Call, Listing, Mode, operation, optional, paged, through
+from ._binding import Area, Call, Following, Listing, Mode, operation, optional, paged, through
 from .types import (
+    Assignment,
     DcManager,
     Job,
     ListedFleetNode,
@@ -30,6 +31,7 @@ class WorkCalls(Area[Mode]):
     explain = optional(op.explain_work)
     list = operation(op.list_work)
     each = paged(op.list_work, WorkItem)
+    watch = Following(_watches.work)
     stats = operation(op.get_work_stats)
     cancel = operation(op.cancel_work)
     retry = operation(op.retry_work)
@@ -47,18 +49,31 @@ class WorkCalls(Area[Mode]):
 
 class QueueCalls(Area[Mode]):
     get = optional(op.get_queue)
+    list = operation(op.list_queues)
     each = paged(op.list_queues, Queue)
+    watch = Following(_watches.queues)
     set = operation(op.set_queue)
     pause = operation(op.pause_queue)
     resume = operation(op.resume_queue)
     purge = operation(op.purge_queue)
 
 
+class AssignmentCalls(Area[Mode]):
+    """Jobs that are assigned to machines."""
+
+    get = optional(op.get_assignment)
+    list = operation(op.list_assignments)
+    each = paged(op.list_assignments, Assignment)
+    watch = Following(_watches.assignments)
+
+
 class LockCalls(Area[Mode]):
     """Single commands. `client.lock` also waits, renews and releases."""
 
     get = optional(op.get_lock)
+    list = operation(op.list_locks)
     each = paged(op.list_locks, cast("type[Lock]", dict))
+    watch = Following(_watches.locks)
     acquire = operation(op.acquire_lock)
     renew = operation(op.renew_lock)
     release = operation(op.release_lock)
@@ -70,6 +85,7 @@ class JobCalls(Area[Mode]):
     get = optional(op.get_job)
     list = operation(op.list_jobs)
     each = paged(op.list_jobs, Job)
+    watch = Following(_watches.jobs)
     set = operation(op.set_job)
     delete = operation(op.delete_job)
     lead = operation(op.assume_gate_leadership)
@@ -78,7 +94,10 @@ class JobCalls(Area[Mode]):
     manage = operation(op.update_dc_manager)
     manager = optional(op.get_dc_manager)
     managers = paged(op.list_dc_managers, DcManager)
+    watch_managers = Following(_watches.dc_managers)
     report = operation(op.set_dc_result)
+    stats = operation(op.list_stats_windows)
+    watch_stats = Following(_watches.stats_windows)
 
 
 class TrainingCalls(Area[Mode]):
@@ -94,7 +113,9 @@ class NodeCalls(Area[Mode]):
     """The machines of the fleet."""
 
     get = optional(op.get_node)
+    list = operation(op.list_nodes)
     each = paged(op.list_nodes, ListedFleetNode)
+    watch = Following(_watches.nodes)
     history = operation(op.get_node_history)
 
 

@@ -1,8 +1,8 @@
 """Offers each coroutine of the client in two forms: blocking, and for asyncio.
 
-The logic is written once, as a coroutine function whose first argument is the link. `Call` and
-`Listing` are descriptors that turn such a function into a method. The overloads of `__get__` give
-the method the parameters of the function, and the result that suits the client that it belongs to.
+The logic is written once, as a coroutine function whose first argument is the link. `Call`,
+`Listing` and `Following` are descriptors that turn such a function into a method. The overloads of
+`__get__` give the method the parameters of the function, and the result that suits its client.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from ._core.link import Link, link_of
 from ._core.reads import find, read_pages
 from ._core.request import Request
 from ._core.runtime import Job
+from ._feeds import AsyncFeed, Feed, LogPosition, Step
 from ._settings import Settings
 from ._streams import AsyncStream, Batches, Stream
 
@@ -120,20 +121,40 @@ class Call(Generic[P, T]):
             await self._undo(link_of(area._settings), result)
 
 
+def _iterator_method(run: Callable[..., object], blocking: type, asynchronous: type) -> Any:
+    def method(area: Area[Any], /, *args: object, **kwargs: object) -> object:
+        kind = blocking if area._mode is Blocking else asynchronous
+        return kind(_start(area, run, args, kwargs))
+
+    return _describe(method, run)
+
+
 class Listing(Generic[P, T]):
     """A method that returns an iterator."""
 
     def __init__(self, run: Callable[Concatenate[Link, P], Batches[T]]) -> None:
-        def method(area: Area[Any], /, *args: object, **kwargs: object) -> object:
-            kind = Stream if area._mode is Blocking else AsyncStream
-            return kind(_start(area, run, args, kwargs))
-
-        self._method = _describe(method, run)
+        self._method = _iterator_method(run, Stream, AsyncStream)
 
     @overload
     def __get__(self, area: Area[Blocking], owner: object) -> Callable[P, Stream[T]]: ...
     @overload
     def __get__(self, area: Area[Async], owner: object) -> Callable[P, AsyncStream[T]]: ...
+    def __get__(self, area: Area[Any] | None, owner: object) -> Any:
+        return self._method.__get__(area, owner)
+
+
+class Following(Generic[P, T]):
+    """A method that returns a subscription or a watch."""
+
+    def __init__(self, run: Callable[Concatenate[Link, P], Batches[Step[T]]]) -> None:
+        self._method = _iterator_method(run, Feed, AsyncFeed)
+
+    @overload
+    def __get__(self, area: Area[Blocking], owner: object) -> Callable[P, Feed[T, LogPosition]]: ...
+    @overload
+    def __get__(
+        self, area: Area[Async], owner: object
+    ) -> Callable[P, AsyncFeed[T, LogPosition]]: ...
     def __get__(self, area: Area[Any] | None, owner: object) -> Any:
         return self._method.__get__(area, owner)
 

@@ -11,7 +11,7 @@ from typing import Generic, TypeVar
 
 from . import _areas as areas
 from . import _operations as operations
-from ._binding import Area, Async, Blocking, Listing, Mode, operation
+from ._binding import Area, Async, Blocking, Following, Mode, operation
 from ._locks import AsyncLock, Lock, LockRequest
 from ._settings import read_settings
 from ._subscription import subscribe
@@ -33,7 +33,7 @@ class _BaseClient(Area[Mode], Generic[Mode, AnyLock, AnyWorker]):
     why = operation(operations.get_story)
     #: Proposes any command by its name.
     propose = operation(operations.post_commands)
-    subscribe = Listing(subscribe)
+    subscribe = Following(subscribe)
 
     def __init__(
         self,
@@ -62,6 +62,7 @@ class _BaseClient(Area[Mode], Generic[Mode, AnyLock, AnyWorker]):
         super().__init__(settings, mode)
         self.work: areas.WorkCalls[Mode] = areas.WorkCalls(settings, mode)
         self.queues: areas.QueueCalls[Mode] = areas.QueueCalls(settings, mode)
+        self.assignments: areas.AssignmentCalls[Mode] = areas.AssignmentCalls(settings, mode)
         self.locks: areas.LockCalls[Mode] = areas.LockCalls(settings, mode)
         self.jobs: areas.JobCalls[Mode] = areas.JobCalls(settings, mode)
         self.training: areas.TrainingCalls[Mode] = areas.TrainingCalls(settings, mode)

@@ -6,17 +6,20 @@ import asyncio
 import math
 from collections import deque
 from collections.abc import AsyncGenerator, Callable, Sequence
-from typing import Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
 from ._core.runtime import Job, runtime
 from ._core.tasks import within
+
+if TYPE_CHECKING:
+    from typing_extensions import Self
 
 T = TypeVar("T")
 
 Batches = AsyncGenerator[Sequence[T], None]
 
 
-class _Reader(Generic[T]):
+class Reader(Generic[T]):
     """Takes batches from a generator on the I/O thread. An interrupted wait loses nothing."""
 
     def __init__(self, start: Callable[[], Batches[T]]) -> None:
@@ -82,10 +85,10 @@ class _Source(Generic[T]):
         self._batches = None
 
 
-class Stream(_Reader[T]):
+class Stream(Reader[T]):
     """An iterator. As a context manager, it waits until it has started, and closes at the end."""
 
-    def __iter__(self) -> Stream[T]:
+    def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> T:
@@ -95,7 +98,7 @@ class Stream(_Reader[T]):
             raise StopIteration
         return self._items.popleft()
 
-    def __enter__(self) -> Stream[T]:
+    def __enter__(self) -> Self:
         if not self._is_started:
             self._take(self._next_job().result())
         return self
@@ -104,10 +107,10 @@ class Stream(_Reader[T]):
         self.close()
 
 
-class AsyncStream(_Reader[T]):
+class AsyncStream(Reader[T]):
     """Like `Stream`, for `async for` and `async with`. A cancelled `__anext__` loses nothing."""
 
-    def __aiter__(self) -> AsyncStream[T]:
+    def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> T:
@@ -117,7 +120,7 @@ class AsyncStream(_Reader[T]):
             raise StopAsyncIteration
         return self._items.popleft()
 
-    async def __aenter__(self) -> AsyncStream[T]:
+    async def __aenter__(self) -> Self:
         if not self._is_started:
             await self._wait_for_batch()
         return self

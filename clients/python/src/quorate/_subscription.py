@@ -1,39 +1,27 @@
-"""Follows a log across connections and nodes, and yields every entry once and in order.
-
-Each frame names the last index of the frame before it. After a gap, a broken connection or a long
-silence, the subscription goes on at the next node, from its position.
-"""
+"""Follows a log across connections and nodes, and yields every entry once and in order."""
 
 from __future__ import annotations
 
-import asyncio
 import math
-import re
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import Any, Literal
+from urllib.parse import parse_qsl
 
-from ._core.exchange import DEFAULT_SECONDS
-from ._core.failures import (
-    network_error,
-    parse_json,
-    problem_error,
-    response_error,
-)
+from ._core.exchange import send
 from ._core.link import Link
-from ._core.node import Node
-from ._core.request import Request
-from ._core.tasks import now, within
-from ._net.http import Connection
-from ._net.websocket import WebSocket, WebSocketClosed, upgrade
+from ._core.reconnect import Cursor, follow
+from ._core.request import Request, Time
+from ._core.times import fix_time
+from ._feeds import Step
+from ._groups_cursor import ALL_JOB_GROUPS, GroupEnd, GroupsCursor
+from ._log_cursor import LogCursor
 from ._streams import Batches
-from .errors import QuorateError
+from .errors import QuorateError, invalid
 from .types import LogEntry
 
-#: A lagging node waits up to ten seconds for the requested entries before it accepts a stream.
-HANDSHAKE_SECONDS = 12.0
-#: A node sends a message or a ping at least every five seconds.
-SILENCE_SECONDS = 15.0
-_TOKEN_GONE = 4401
+OnPosition = Callable[[Any], object]
 
 
 class FollowedEntry(LogEntry):
@@ -46,151 +34,96 @@ class FollowedEntry(LogEntry):
 async def subscribe(
     link: Link,
     *,
-    after: int | Literal["head"] = "head",
+    after: int | Literal["head"] | Mapping[str, Any] | None = None,
     history: str | None = None,
+    facts: Sequence[str] | None = None,
     types: Sequence[str] | None = None,
+    subject: str | Sequence[str] | None = None,
+    actor: str | None = None,
+    since: Time | None = None,
     group: str | None = None,
     timeout: float | None = None,
-) -> Batches[FollowedEntry]:
-    """Yields every committed entry after the index `after`, with its outcome, once and in order.
+    on_position: OnPosition | None = None,
+    on_caught_up: OnPosition | None = None,
+    on_group_end: Callable[[GroupEnd], object] | None = None,
+) -> Batches[Step[FollowedEntry]]:
+    """Yields every committed entry that matches all filters, with its outcome, once and in order.
 
-    To go on after a restart, pass the `index` and `history` of the last entry that was processed.
-    `types` are commands, in which `*` is a wildcard. `timeout` is how long to reconnect while no
-    node serves the subscription; by default there is no limit.
+    Raises QuorateError `compacted` if the next entries are no longer kept, `diverged` if a restore
+    has lost entries that were read, and the reason when the group ends.
 
-    Raises QuorateError `compacted` if the next entries are no longer kept, and `diverged` if a
-    restore has lost entries that were read.
+    Args:
+        after, history: The position to go on from. Default: the time in `since`, or else the head.
+        facts: Only entries with one of these facts. `*` is a wildcard.
+        types: Only entries of these commands. `*` is a wildcard.
+        subject: Only entries that name one of these, each as `kind:id`, such as `work:w1`.
+        actor: Only entries of this caller.
+        since: Only entries at or after this time.
+        group: The group to follow. Default: `main`. `job/*` follows all job groups, also future
+            ones; `after` is then 0, `head`, or the `position` of such a subscription.
+        timeout: How long to reconnect while no node serves the subscription. Default: no limit.
+        on_position: Called when the position has moved, and you have come back for the next entry.
+        on_caught_up: Called once, when you have handled all that was in the log at the start.
+        on_group_end: With `job/*`, called after the last entry of each group that ends.
     """
-    request: Request[None] = Request("read", "GET", "/v1/stream", {"type": types, "group": group})
-    subscription = _Subscription(link, request, _Position(after, history), timeout)
+    filters = {"fact": facts, "type": types, "subject": subject, "actor": actor}
+    query = {**filters, "since": fix_time(since), "group": group}
+    cursor = _create_cursor(query, after, history, on_group_end)
+    callbacks = _Callbacks(on_position, on_caught_up)
+    async for steps in follow(link, cursor, timeout):
+        for step in (one for one in steps if "left_out" in (one.item or ())):
+            step.item = await _complete(link, step.item, timeout)
+        yield list(callbacks.insert_into(steps))
+
+
+def _create_cursor(
+    query: Mapping[str, object],
+    after: int | Literal["head"] | Mapping[str, Any] | None,
+    history: str | None,
+    on_group_end: Callable[[GroupEnd], object] | None,
+) -> Cursor[Step[Any]]:
+    if query["group"] == ALL_JOB_GROUPS:
+        return GroupsCursor({**query, "history": history}, after, on_group_end)
+    if isinstance(after, Mapping):
+        raise invalid("`after` is an index; pass position['index'], and its history as `history`")
+    return LogCursor(query, after, history)
+
+
+async def _complete(link: Link, entry: Any, timeout: float | None) -> Any:
+    """Fetches the fields that an older node has left out of a large entry."""
+    path, _, query = entry["left_out"]["path"].partition("?")
+    request: Request[dict[str, Any]] = Request("read", "GET", path, dict(parse_qsl(query)))
+    patient = replace(request, timeout=math.inf if timeout is None else timeout)
     try:
-        while True:
-            yield await subscription.read()
-    finally:
-        subscription.disconnect()
+        whole = await send(link, patient.with_query(min_index=entry["index"]))
+    except QuorateError as error:
+        # The token of a machine may follow the log, but not read it.
+        if error.code != "forbidden":
+            raise
+        return entry
+    return {**{name: part for name, part in entry.items() if name != "left_out"}, **whole}
 
 
-class _Position:
-    def __init__(self, after: int | Literal["head"], history: str | None) -> None:
-        self.after = after
-        self.history = history
+class _Callbacks:
+    """Puts each call behind the entry that causes it, so it runs when the caller asks for more."""
 
-    @property
-    def headers(self) -> dict[str, str]:
-        """The history is a header, because nodes of the first release refuse the parameter."""
-        if self.after == "head" or self.history is None:
-            return {}
-        if not re.fullmatch(r"[!-~]+", self.history):
-            raise QuorateError("validation-failed", f"{self.history!r} is not a history id")
-        return {"quorate-history": self.history}
+    def __init__(self, on_position: OnPosition | None, on_caught_up: OnPosition | None) -> None:
+        self._on_position = on_position
+        self._on_caught_up = on_caught_up
+        self._reported: object = None
 
-    def take(self, message: dict[str, Any]) -> Sequence[FollowedEntry]:
-        """Advances the position, and returns the entries in a message."""
-        kind = message.get("kind")
-        if kind == "entries":
-            return self._take_entries(message)
-        if kind == "subscribed":
-            self.after, self.history = message["after"], message.get("history")
-        elif kind == "progress":
-            # The position also passes the entries that the filter leaves out.
-            self.after = message["covered"]
-        _raise_failure(message)
-        return ()
+    def insert_into(self, steps: Iterable[Step[Any]]) -> Iterator[Step[Any]]:
+        for step in steps:
+            yield step
+            yield from (replace(step, item=None, callback=call) for call in self._calls_after(step))
 
-    def _take_entries(self, message: dict[str, Any]) -> Sequence[FollowedEntry]:
-        if message["prev"] != self.after:
-            raise QuorateError("unreachable", f"entries after {self.after} were lost on the way")
-        self.after = message["last"]
-        entries: list[FollowedEntry] = message["items"]
-        for entry in entries:
-            entry["history"] = self.history
-        return entries
+    def _calls_after(self, step: Step[Any]) -> Iterator[Callable[[], object]]:
+        if self._on_position is not None:
+            yield partial(self._report, self._on_position, step)
+        if self._on_caught_up is not None and step.is_caught_up:
+            yield partial(self._on_caught_up, step.copy_position())
+            self._on_caught_up = None
 
-
-def _raise_failure(message: dict[str, Any]) -> None:
-    kind = message.get("kind")
-    if kind == "compacted":
-        detail = "entries after {requested} are no longer kept; the oldest is {oldest}"
-        raise QuorateError("compacted", detail.format_map(message), message)
-    if kind == "diverged":
-        raise QuorateError("diverged", _describe_divergence(message), message)
-    if kind == "error":
-        raise problem_error(message.get("problem")) or QuorateError("unreachable", str(message))
-
-
-def _describe_divergence(message: dict[str, Any]) -> str:
-    parted = message.get("parted")
-    if parted is None:
-        return "this is not the log that you followed; subscribe after entry 0, or at its head"
-    return (
-        f"the log was restored from a copy, and entries {parted + 1} to {message['requested']} "
-        f"are lost; undo their effects, and go on after entry {parted}"
-    )
-
-
-class _Subscription:
-    def __init__(
-        self, link: Link, request: Request[None], position: _Position, timeout: float | None
-    ) -> None:
-        self._link = link
-        self._request = request
-        self._position = position
-        self._timeout = timeout
-        self._node = link.node
-        self._connection: Connection | None = None
-
-    async def read(self) -> Sequence[FollowedEntry]:
-        """Returns the entries of the next message. Time between two calls is no outage."""
-        backoff, failed_at = self._link.backoff(), math.inf
-        while True:
-            try:
-                return self._position.take(await self._receive())
-            except QuorateError as error:
-                self.disconnect()
-                self._link.note_failure(self._node, error)
-                pause, failed_at = backoff.next_pause(error), min(failed_at, now())
-                if backoff.is_exhausted_by(error) or now() - failed_at >= self._patience:
-                    raise
-            await asyncio.sleep(pause)
-
-    def disconnect(self) -> None:
-        if self._connection is not None:
-            self._connection.wire.close()
-            self._connection = None
-
-    @property
-    def _patience(self) -> float:
-        if self._timeout is not None:
-            return self._timeout
-        return math.inf if self._link.has_answered else DEFAULT_SECONDS
-
-    async def _receive(self) -> dict[str, Any]:
-        try:
-            connection = self._connection
-            if connection is None:
-                connection = await within(HANDSHAKE_SECONDS, self._connect())
-            message = parse_json(await WebSocket(connection, SILENCE_SECONDS).receive())
-        except OSError as error:
-            raise _stream_error(self._node, error) from None
-        if not isinstance(message, dict):
-            detail = f"{self._node.address} does not send the messages of a Quorate node"
-            raise QuorateError("not-understood", detail)
-        return message
-
-    async def _connect(self) -> Connection:
-        self._node = self._link.node
-        target = self._request.with_query(after=self._position.after).encode_target()
-        headers = {**self._link.headers, **self._position.headers}
-        self._connection = await self._node.dial()
-        response = await upgrade(self._connection, target, headers)
-        if response.status != 101:
-            raise response_error(self._node.address, response)
-        self._link.note_success()
-        return self._connection
-
-
-def _stream_error(node: Node, error: OSError) -> QuorateError:
-    if isinstance(error, WebSocketClosed) and error.code == _TOKEN_GONE:
-        detail = f"{node.address} no longer accepts the access token; connect with a new one"
-        return QuorateError("unauthenticated", detail, {"status": 401})
-    return network_error(node.address, error, is_sent=False)
+    def _report(self, on_position: OnPosition, step: Step[Any]) -> object:
+        before, self._reported = self._reported, step.copy_position()
+        return None if self._reported == before else on_position(step.copy_position())

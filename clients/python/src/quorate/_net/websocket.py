@@ -1,4 +1,4 @@
-"""The reading half of a websocket client (RFC 6455), without extensions."""
+"""A websocket client (RFC 6455), without extensions."""
 
 from __future__ import annotations
 
@@ -7,12 +7,14 @@ from base64 import b64encode
 from collections.abc import Mapping
 from contextlib import suppress
 from hashlib import sha1
+from itertools import cycle
+from operator import xor
 
 from .._core.tasks import within
 from .http import BODY_BYTES_MAX, Connection, ProtocolError, Response
 
 _GUID = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
-_CLOSE, _PING, _PONG = 0x8, 0x9, 0xA
+_TEXT, _CLOSE, _PING, _PONG = 0x1, 0x8, 0x9, 0xA
 _FINAL = _MASKED = 0x80
 #: The bytes that follow these values of the length field.
 _LENGTH_BYTES = {126: 2, 127: 8}
@@ -61,6 +63,9 @@ class WebSocket:
             if start & _FINAL:
                 return bytes(message)
 
+    async def send(self, text: bytes) -> None:
+        await self._send_frame(_TEXT, text)
+
     async def _read_frame(self, bytes_max: int) -> tuple[int, bytes]:
         start, length = await self._read(2)
         if start & 0x70 or length & _MASKED:
@@ -78,15 +83,22 @@ class WebSocket:
 
     async def _handle_control(self, opcode: int, payload: bytes) -> None:
         if opcode == _PING:
-            await self._send_control(_PONG, payload)
+            await self._send_frame(_PONG, payload)
         elif opcode == _CLOSE:
-            await self._send_control(_CLOSE, payload[:2])
+            await self._send_frame(_CLOSE, payload[:2])
             raise WebSocketClosed(int.from_bytes(payload[:2], "big"))
 
-    async def _send_control(self, opcode: int, payload: bytes) -> None:
+    async def _send_frame(self, opcode: int, payload: bytes) -> None:
         mask = os.urandom(4)
-        masked = bytes(byte ^ mask[at % 4] for at, byte in enumerate(payload))
-        frame = bytes([_FINAL | opcode, _MASKED | len(payload)]) + mask + masked
+        masked = bytes(map(xor, payload, cycle(mask)))
+        frame = bytes([_FINAL | opcode]) + _encode_length(len(payload)) + mask + masked
         # Frames that have arrived can still be read after the peer has closed.
         with suppress(ConnectionError):
             await within(self._silence_seconds, self._connection.wire.send(frame))
+
+
+def _encode_length(length: int) -> bytes:
+    if length < 126:
+        return bytes([_MASKED | length])
+    field = 126 if length < 2**16 else 127
+    return bytes([_MASKED | field]) + length.to_bytes(_LENGTH_BYTES[field], "big")

@@ -98,8 +98,8 @@ class Leases:
         """Stops cancelled items at once. The audit finds those that the subscription misses."""
         while True:
             with suppress(QuorateError):
-                async for entries in subscribe(self._link, types=["cancel_work"]):
-                    self._stop_cancelled(entries)
+                async for steps in subscribe(self._link, types=["cancel_work"]):
+                    self._stop_cancelled(one.item for one in steps if one.item is not None)
             await asyncio.sleep(RESUBSCRIBE_SECONDS)
 
     async def audit(self) -> None:
