@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildOpenApi, type OpenApiDocument } from '../../src/api/openapi/openapi.ts';
 import { ENDPOINTS } from '../../src/api/server/endpoints.ts';
+import { defineFactTypes, withPythonFacts } from './python-facts.ts';
 import { functionName, functionOf, type Route } from './python-operations.ts';
 import { PythonTypes } from './python-types.ts';
 
@@ -24,8 +25,9 @@ export function filesOf(
   document: OpenApiDocument,
   version: string,
 ): Readonly<Record<string, string>> {
-  const types = new PythonTypes(document.components.schemas);
+  const types = new PythonTypes(withPythonFacts(document.components.schemas));
   const routes = routesOf(document);
+  defineFactTypes(types);
   const functions = routes.map((route) => functionOf(route, types)).join('\n\n\n');
   // `work.add_all` takes a list of the bodies of `work.add`.
   const item = document.paths['/v1/work']?.['post']?.requestBody?.content['application/json'];

@@ -144,6 +144,7 @@ function argumentsOf(route: Route, types: PythonTypes): readonly Argument[] {
 function urlAnnotation(field: string, schema: Schema, owner: string, types: PythonTypes): string {
   const { description = '' } = schema;
   if (String(schema.enum) === 'true,false') return 'bool';
+  if (field === 'fact') return 'Union[FactPattern, Sequence[FactPattern]]';
   if (/commas between|comma-separated/.test(description)) return 'Union[str, Sequence[str]]';
   if (field === 'wait') return 'float';
   if (schema.type === 'string' && TIME.test(field)) return 'Time';

@@ -125,6 +125,17 @@ export class PythonTypes {
     return this.#alternatives(schema, usage);
   }
 
+  /** Defines a name for a long `Union` or `Literal`, with one member on each line. */
+  alias(
+    name: string,
+    form: 'Union' | 'Literal',
+    members: readonly string[],
+    comment: string,
+  ): void {
+    const lines = members.map((member) => `    ${member},\n`).join('');
+    this.#define(name, `#: ${comment}\n${name} = ${form}[\n${lines}]`);
+  }
+
   #alternatives(schema: Schema, usage: Usage): string {
     const types = [schema.type ?? 'any'].flat();
     const members = schema.anyOf ?? schema.oneOf;

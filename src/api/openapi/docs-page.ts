@@ -3,13 +3,15 @@
  * request. The page is generated from the OpenAPI document and loads nothing from other sites.
  */
 import { createHash } from 'node:crypto';
+import { ALL_FACTS } from '../../projections/registry.ts';
 import { PROBLEMS } from '../wire/problem.ts';
 import { SCRIPT } from './docs-script.ts';
 import { STYLE } from './docs-style.ts';
-import type { JsonSchema } from './json-schemas.ts';
+import { componentOfFact } from './fact-schemas.ts';
+import { choicesOf, type JsonSchema, nameOf } from './json-schemas.ts';
 import type { OpenApiDocument, Operation, Parameter } from './openapi.ts';
 import { AREAS } from './operations.ts';
-import { escapeHtml, fieldHtml, fieldsHtml, nameOf, proseHtml, typeHtml } from './schema-html.ts';
+import { escapeHtml, fieldHtml, fieldsHtml, proseHtml, typeHtml } from './schema-html.ts';
 
 function hashOf(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
@@ -134,14 +136,26 @@ function areasHtml(all: readonly RoutedOperation[]): string {
   }).join('\n');
 }
 
+/** Renders a named schema. A union of named schemas links to its members. */
+function componentHtml(name: string, schema: JsonSchema, title = name): string {
+  const isUnion = choicesOf(schema).some((member) => nameOf(member) !== undefined);
+  return (
+    `<details class="schema" id="schema-${name}"><summary><code>${title}</code> <span class="soft">${proseHtml(schema.description)}</span></summary>` +
+    `<div>${isUnion ? `<p>${typeHtml(schema)}</p>` : ''}${fieldsHtml(schema)}</div></details>`
+  );
+}
+
+/** Renders the facts under their own names, and then all other named schemas. */
 function schemasHtml(schemas: RoutedOperation['schemas']): string {
-  return Object.entries(schemas)
-    .sort(([one], [other]) => (one < other ? -1 : 1))
-    .map(
-      ([name, schema]) =>
-        `<details class="schema" id="schema-${name}"><summary><code>${name}</code> <span class="soft">${proseHtml(schema.description)}</span></summary><div>${fieldsHtml(schema)}</div></details>`,
-    )
-    .join('\n');
+  const types = new Map([...ALL_FACTS.keys()].map((type) => [componentOfFact(type), type]));
+  const sorted = Object.entries(schemas).sort(([one], [other]) => (one < other ? -1 : 1));
+  const listed = (areFacts: boolean): string =>
+    sorted
+      .filter(([name]) => types.has(name) === areFacts)
+      .map(([name, schema]) => componentHtml(name, schema, types.get(name)))
+      .join('\n');
+  return `<section class="area"><h2 id="Facts">Facts</h2><p>The changes that entries make, as in <code>facts</code> and <code>fact=</code>.</p>${listed(true)}</section>
+<section><h2 id="Schemas">Schemas</h2>${listed(false)}</section>`;
 }
 
 function problemRow([code, { status, title }]: [
@@ -152,7 +166,7 @@ function problemRow([code, { status, title }]: [
 }
 
 export function renderDocsPage(description: OpenApiDocument, version: string): string {
-  const links = [...AREAS.map(({ name }) => name), 'Schemas', 'Problems'].map(
+  const links = [...AREAS.map(({ name }) => name), 'Facts', 'Schemas', 'Problems'].map(
     (name) => `<li><a href="#${name}">${name}</a></li>`,
   );
   return `<!doctype html>
@@ -162,10 +176,10 @@ export function renderDocsPage(description: OpenApiDocument, version: string): s
 <header><h1>Quorate ${escapeHtml(version)}: API</h1>
 <p>The same as <a href="openapi.json">OpenAPI 3.1</a>, for generators. Back to the <a href="./">dashboard</a>.</p>
 <nav aria-label="Areas"><ul>${links.join('')}</ul></nav>
-<div class="tools"><label>Find an operation<input id="find" type="search" placeholder="claim work"></label>
+<div class="tools"><label>Find an operation or a fact<input id="find" type="search" placeholder="claim work"></label>
 <label>Token, if this node asks for one<input id="token" type="password" autocomplete="off"></label></div></header>
 <main>${areasHtml(listOperations(description))}
-<section><h2 id="Schemas">Schemas</h2>${schemasHtml(description.components.schemas)}</section>
+${schemasHtml(description.components.schemas)}
 <section><h2 id="Problems">Problems</h2><p>Each refusal has one of these codes.</p>
 <table><thead><tr><th>code</th><th>status</th><th>meaning</th></tr></thead><tbody>${Object.entries(PROBLEMS).map(problemRow).join('\n')}</tbody></table></section></main>
 <script>${SCRIPT}</script></body></html>`;

@@ -11,7 +11,7 @@ document.querySelector('#find').addEventListener('input', ({ target }) => {
   const words = target.value.toLowerCase().split(/\\s+/).filter(Boolean);
   for (const section of document.querySelectorAll('section.area')) {
     let found = 0;
-    for (const operation of section.querySelectorAll('details.operation')) {
+    for (const operation of section.querySelectorAll('details')) {
       const text = operation.querySelector('summary').textContent.toLowerCase();
       operation.hidden = !words.every((word) => text.includes(word));
       if (!operation.hidden) found += 1;

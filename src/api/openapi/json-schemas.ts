@@ -35,6 +35,19 @@ export class JsonSchemas {
     return rewriteRefs(root as JsonSchema);
   }
 
+  /** Tells code generators which constant field selects the member of a union of components. */
+  discriminate(union: string, propertyName: string): void {
+    const schema = this.components[union] as JsonSchema;
+    const mapping = choicesOf(schema).map((member) => {
+      const { properties } = this.components[nameOf(member) as string] as JsonSchema;
+      return [properties?.[propertyName]?.['const'] as string, member['$ref']] as const;
+    });
+    this.components[union] = {
+      ...schema,
+      discriminator: { propertyName, mapping: Object.fromEntries(mapping) },
+    };
+  }
+
   #keep(definitions: Readonly<Record<string, JsonSchema>> = {}): void {
     const named = Object.entries(definitions).filter(([name]) => !name.startsWith(UNNAMED));
     for (const [name, definition] of named) this.components[name] ??= rewriteRefs(definition);
@@ -98,4 +111,9 @@ export function choicesOf(schema: JsonSchema): readonly JsonSchema[] {
 /** Returns the values that a schema enumerates (`enum` or `const`). */
 export function valuesOf(schema: JsonSchema): readonly unknown[] {
   return (schema['enum'] ?? ('const' in schema ? [schema['const']] : [])) as readonly unknown[];
+}
+
+/** Returns the name of the referenced schema, or undefined if the schema is not a reference. */
+export function nameOf({ $ref }: JsonSchema): string | undefined {
+  return typeof $ref === 'string' ? $ref.replace(COMPONENTS, '') : undefined;
 }

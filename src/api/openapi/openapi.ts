@@ -8,6 +8,7 @@ import { Problem, Written } from '../responses/parts.ts';
 import { PROBLEM_TYPE, PROBLEMS, type ProblemCode } from '../wire/problem.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { exampleBody, exampleOfSample } from './examples.ts';
+import { addFactSchemas } from './fact-schemas.ts';
 import { type JsonSchema, JsonSchemas } from './json-schemas.ts';
 import { AREAS, areaOf, operationIdOf } from './operations.ts';
 import { BatchWritten, Commands } from '../responses/log.ts';
@@ -201,6 +202,7 @@ export function buildOpenApi(endpoints: readonly Endpoint[], version: string): O
     const methods = (paths[endpoint.path] ??= {});
     methods[endpoint.method.toLowerCase()] = describing.operation(endpoint);
   }
+  addFactSchemas(describing.schemas);
   return {
     openapi: '3.1.0',
     info: {

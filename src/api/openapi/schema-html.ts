@@ -1,7 +1,6 @@
 /** Renders schemas as HTML for the documentation page, listing each field with its type and description. */
-import { choicesOf, type JsonSchema, valuesOf } from './json-schemas.ts';
+import { choicesOf, type JsonSchema, nameOf, valuesOf } from './json-schemas.ts';
 
-const COMPONENT = /^#\/components\/schemas\//;
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
@@ -16,11 +15,6 @@ export function escapeHtml(text: string): string {
 /** Escapes a description for HTML, and renders text in backticks as code. */
 export function proseHtml(text = ''): string {
   return escapeHtml(text).replaceAll(/`([^`]+)`/g, '<code>$1</code>');
-}
-
-/** Returns the name of the referenced schema, or undefined if the schema is not a reference. */
-export function nameOf({ $ref }: JsonSchema): string | undefined {
-  return typeof $ref === 'string' ? $ref.replace(COMPONENT, '') : undefined;
 }
 
 /** Renders the type of a schema, with links to named schemas. */

@@ -64,8 +64,11 @@ const FACTS = {
   }),
   job_placed: fact('The node of a new job was chosen among candidates.', {
     ...PLACEMENTS.schema.pick({ job_id: true, chosen: true, candidates: true }).shape,
-    // Absent before `RULED_OUT_SINCE`.
-    ruled_out: PLACEMENTS.schema.shape.ruled_out.exactOptional(),
+    ruled_out: PLACEMENTS.schema.shape.ruled_out
+      .exactOptional()
+      .describe(
+        'The candidates that could not take the job, and why. Absent under rules version 1.',
+      ),
   }),
   job_started: fact('A node started its job.', HOLDER),
   job_assignment_completed: fact('A node completed its job.', { ...HOLDER, result: RESULT }),

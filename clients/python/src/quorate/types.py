@@ -4,6 +4,1827 @@
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, Optional, TypedDict, Union
 
+class ClockCorrectedFact(TypedDict):
+    """The offset of the wall clock from log time changed."""
+    #: The name of the fact.
+    type: Literal["clock_corrected"]
+    #: Milliseconds by which the wall clock was ahead of log time; negative: behind.
+    ahead: int
+
+
+class RulesVersionRaisedFact(TypedDict):
+    """The next rules version came into force."""
+    #: The name of the fact.
+    type: Literal["rules_version_raised"]
+    #: The rules version that decides the following entries.
+    version: int
+
+
+class StateRootAgreedFact(TypedDict):
+    """The leader recorded the hashes of a snapshot."""
+    #: The name of the fact.
+    type: Literal["state_root_agreed"]
+    #: The last entry that the state includes.
+    at_index: int
+    #: The digest of the state.
+    digest: str
+    #: The hash of each table, by name.
+    roots: dict[str, str]
+    #: The rules version in force.
+    rules: int
+
+
+class ClientSessionOpenedFact(TypedDict):
+    """A client opened a session."""
+    #: The name of the fact.
+    type: Literal["client_session_opened"]
+    #: The token of the entry that opened the session.
+    client: int
+    #: A random number. Each key of the session repeats it.
+    nonce: int
+    #: The caller that opened the session.
+    actor: str
+
+
+class SessionOpenedFact(TypedDict):
+    """A caller opened a session."""
+    #: The name of the fact.
+    type: Literal["session_opened"]
+    #: The token of the entry that opened the session.
+    session: int
+    #: The caller that opened the session.
+    actor: str
+
+
+class SessionClosedFact(TypedDict):
+    """A session was closed by its caller, or because it was idle."""
+    #: The name of the fact.
+    type: Literal["session_closed"]
+    #: The token of the entry that opened the session.
+    session: int
+
+
+class LockWaitBeganFact(TypedDict):
+    """An owner joined the line for a lock."""
+    #: The name of the fact.
+    type: Literal["lock_wait_began"]
+    #: The name of the lock.
+    name: str
+    #: The owner that waits for the lock.
+    owner: str
+    #: When the owner loses its place, in milliseconds since 1970.
+    deadline_at: float
+    #: Its position in the line, from 1.
+    position: int
+
+
+class LockWaitConfirmedFact(TypedDict):
+    """A waiter confirmed its place."""
+    #: The name of the fact.
+    type: Literal["lock_wait_confirmed"]
+    #: The name of the lock.
+    name: str
+    #: The owner that waits for the lock.
+    owner: str
+    #: When the owner loses its place, in milliseconds since 1970.
+    deadline_at: float
+
+
+class LockWaitAbandonedFact(TypedDict):
+    """A waiter left the line."""
+    #: The name of the fact.
+    type: Literal["lock_wait_abandoned"]
+    #: The name of the lock.
+    name: str
+    #: The owner that waits for the lock.
+    owner: str
+
+
+class LockWaitExpiredFact(TypedDict):
+    """A waiter missed its turn, or did not confirm its place."""
+    #: The name of the fact.
+    type: Literal["lock_wait_expired"]
+    #: The name of the lock.
+    name: str
+    #: The owner that waits for the lock.
+    owner: str
+
+
+class LockOfferedFact(TypedDict):
+    """A free lock is kept for the first waiter."""
+    #: The name of the fact.
+    type: Literal["lock_offered"]
+    #: The name of the lock.
+    name: str
+    #: The owner that waits for the lock.
+    owner: str
+    #: When the owner loses its place, in milliseconds since 1970.
+    deadline_at: float
+
+
+class LockWaitersCalledFact(TypedDict):
+    """A turn was missed, so all waiters must confirm their places."""
+    #: The name of the fact.
+    type: Literal["lock_waiters_called"]
+    #: The name of the lock.
+    name: str
+    #: When unconfirmed places end, in milliseconds since 1970.
+    deadline_at: float
+
+
+class LockAcquiredFact(TypedDict):
+    """An owner acquired a lock."""
+    #: The name of the fact.
+    type: Literal["lock_acquired"]
+    #: The name of the lock.
+    name: str
+    #: The holder of the lock.
+    owner: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: When the lease ends, in milliseconds since 1970.
+    deadline_at: float
+    #: The length of the lease in milliseconds.
+    lease_ms: int
+    #: Milliseconds for which nobody gets the lock after a lost lease.
+    lock_delay_ms: int
+    #: Consecutive acquisitions by the same owner.
+    acquired_count: int
+
+
+class LockRenewedFact(TypedDict):
+    """The holder renewed its lock."""
+    #: The name of the fact.
+    type: Literal["lock_renewed"]
+    #: The name of the lock.
+    name: str
+    #: The holder of the lock.
+    owner: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: When the lease ends, in milliseconds since 1970.
+    deadline_at: float
+
+
+class LockReleasedFact(TypedDict):
+    """The holder released its lock."""
+    #: The name of the fact.
+    type: Literal["lock_released"]
+    #: The name of the lock.
+    name: str
+    #: The holder of the lock.
+    owner: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class LockDelayedFact(TypedDict):
+    """The lease of a lock ended, and its lock delay began."""
+    #: The name of the fact.
+    type: Literal["lock_delayed"]
+    #: The name of the lock.
+    name: str
+    #: The holder of the lock.
+    owner: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: From then on the lock can be acquired.
+    blocked_until: float
+
+
+class LockExpiredFact(TypedDict):
+    """The lease and any lock delay ended, so the lock is free."""
+    #: The name of the fact.
+    type: Literal["lock_expired"]
+    #: The name of the lock.
+    name: str
+    #: The holder of the lock.
+    owner: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class _JobAssignedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["job_assigned"]
+    #: The id of the job.
+    job_id: str
+    #: The node that the job is assigned to.
+    node_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The kind of job.
+    job_type: str
+    #: The board of the game.
+    board_type: str
+    #: The number of players.
+    num_players: int
+
+
+class JobAssignedFact(_JobAssignedFactRequired, total=False):
+    """A new job was assigned to a node."""
+    #: Any JSON object, for the node that runs the job. A shortened entry has it only in `data`.
+    config: dict[str, Any]
+
+
+class JobPlacedFactCandidatesItem(TypedDict):
+    #: The id of the node.
+    node_id: str
+    #: The GPU model; null: none.
+    gpu_model: Optional[str]
+    #: The power of the GPU in thousandths of an H100.
+    gpu_power: int
+    #: Free job slots, in thousandths.
+    capacity_free: int
+    #: In thousandths of full load. Above 800, it gets no new job.
+    load: int
+    #: The node is to get no new job.
+    draining: bool
+
+
+class JobPlacedFactRuledOutItem(TypedDict):
+    #: The id of the node.
+    node_id: str
+    #: Why the node could not accept a job at that time.
+    reason: Literal["overloaded", "benched", "suspect", "dead", "left", "drained", "degraded"]
+
+
+class _JobPlacedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["job_placed"]
+    #: The id of the job.
+    job_id: str
+    #: The node that got the job.
+    chosen: str
+    #: The nodes that were considered, best first.
+    candidates: list[JobPlacedFactCandidatesItem]
+
+
+class JobPlacedFact(_JobPlacedFactRequired, total=False):
+    """The node of a new job was chosen among candidates."""
+    #: The candidates that could not take the job, and why. Absent under rules version 1.
+    ruled_out: list[JobPlacedFactRuledOutItem]
+
+
+class JobStartedFact(TypedDict):
+    """A node started its job."""
+    #: The name of the fact.
+    type: Literal["job_started"]
+    #: The id of the job.
+    job_id: str
+    #: The node that the job is assigned to.
+    node_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class _JobAssignmentCompletedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["job_assignment_completed"]
+    #: The id of the job.
+    job_id: str
+    #: The node that the job is assigned to.
+    node_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class JobAssignmentCompletedFact(_JobAssignmentCompletedFactRequired, total=False):
+    """A node completed its job."""
+    #: The result of the job. A shortened entry has it only in `data`.
+    result: dict[str, Any]
+
+
+class JobAssignmentFailedFact(TypedDict):
+    """A node reported that its job failed."""
+    #: The name of the fact.
+    type: Literal["job_assignment_failed"]
+    #: The id of the job.
+    job_id: str
+    #: The node that the job is assigned to.
+    node_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The reason for the failure.
+    error: str
+
+
+class JobReassignedFact(TypedDict):
+    """A job was assigned again, with a new token."""
+    #: The name of the fact.
+    type: Literal["job_reassigned"]
+    #: The id of the job.
+    job_id: str
+    #: The node that the job is assigned to.
+    node_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The node that had the job before.
+    from_node_id: str
+    #: The number of reassignments, also to the same node.
+    reassigned_count: int
+
+
+class GpuPowerSetFact(TypedDict):
+    """An operator set the power of a GPU model."""
+    #: The name of the fact.
+    type: Literal["gpu_power_set"]
+    #: The GPU model, such as `H100`.
+    model: str
+    #: The power of one GPU, in thousandths of an H100.
+    power_milli: int
+
+
+class WorkAddedFact(TypedDict):
+    """An item was added, with the fields that the command has at `position`."""
+    #: The name of the fact.
+    type: Literal["work_added"]
+    #: The id of the item.
+    work_id: str
+    #: The name of the queue.
+    queue: str
+    #: The position of the item in the batch that added it, from 0.
+    position: int
+    #: The items of `depends_on` that this item still waits for.
+    waiting_on: list[str]
+    #: The new status of the item.
+    status: Literal["scheduled", "pending"]
+
+
+class WorkActivatedFact(TypedDict):
+    """A scheduled item became pending."""
+    #: The name of the fact.
+    type: Literal["work_activated"]
+    #: The id of the item.
+    work_id: str
+
+
+class WorkClaimedFact(TypedDict):
+    """An item was granted to a node under a lease."""
+    #: The name of the fact.
+    type: Literal["work_claimed"]
+    #: The id of the item.
+    work_id: str
+    #: The node that holds the item.
+    node_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The length of the lease in milliseconds.
+    lease_ms: int
+    #: When the lease ends, in milliseconds since 1970.
+    deadline_at: float
+    #: The position of the item among the items of this claim, from 0.
+    place: int
+
+
+class WorkReservedFact(TypedDict):
+    """A machine keeps its freed resources for an item."""
+    #: The name of the fact.
+    type: Literal["work_reserved"]
+    #: The id of the item.
+    work_id: str
+    #: The name of the queue.
+    queue: str
+    #: The machine that keeps its freed resources for the item.
+    node_id: str
+    #: The thousandths of the machine that must still become free, of the resource that lacks most.
+    missing_milli: int
+    #: When this machine began to wait, in milliseconds since 1970.
+    reserved_at: float
+    #: How often the reservation moved because a machine took too long.
+    timeouts: int
+    #: The last machine that took too long.
+    timed_out_node: Optional[str]
+
+
+class WorkUnreservedFact(TypedDict):
+    """A machine gave up its reservation for that of a more urgent item."""
+    #: The name of the fact.
+    type: Literal["work_unreserved"]
+    #: The id of the item.
+    work_id: str
+    #: The machine that had the reservation.
+    node_id: str
+
+
+class _WorkStartedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["work_started"]
+    #: The id of the item.
+    work_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class WorkStartedFact(_WorkStartedFactRequired, total=False):
+    """A held item is running."""
+    #: Present if a worker loop reported it.
+    reported: Literal[True]
+
+
+class WorkExtendedFact(TypedDict):
+    """A lease was extended."""
+    #: The name of the fact.
+    type: Literal["work_extended"]
+    #: The id of the item.
+    work_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The length of the lease in milliseconds.
+    lease_ms: int
+    #: When the lease ends, in milliseconds since 1970.
+    deadline_at: float
+
+
+class _WorkCompletedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["work_completed"]
+    #: The id of the item.
+    work_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class WorkCompletedFact(_WorkCompletedFactRequired, total=False):
+    """An item was completed."""
+    #: The result, as the worker gave it. A shortened entry has it only in `data`.
+    result: dict[str, Any]
+    #: Present if the claim had expired.
+    late: Literal[True]
+
+
+class _WorkFailedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["work_failed"]
+    #: The id of the item.
+    work_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The reason of the failure, as the worker gave it.
+    error: str
+    #: The new status of the item.
+    status: Literal["scheduled", "pending", "failed", "dead"]
+    #: The earliest retry, in milliseconds since 1970, if any.
+    not_before: Optional[float]
+
+
+class WorkFailedFact(_WorkFailedFactRequired, total=False):
+    """An attempt failed."""
+    #: The machine that is now excluded for a while.
+    passes_by: str
+    #: When the exclusion ends, in milliseconds since 1970.
+    passes_by_until: float
+    #: Another machine that can take the item.
+    taker: str
+
+
+class WorkReadmittedFact(TypedDict):
+    """The temporary exclusions of an item ended."""
+    #: The name of the fact.
+    type: Literal["work_readmitted"]
+    #: The id of the item.
+    work_id: str
+    #: The machines that may claim the item again.
+    node_ids: list[str]
+
+
+class WorkReleasedFact(TypedDict):
+    """The holder gave an item back without using an attempt."""
+    #: The name of the fact.
+    type: Literal["work_released"]
+    #: The id of the item.
+    work_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class WorkCancelRequestedFact(TypedDict):
+    """The holder of an item is asked to stop."""
+    #: The name of the fact.
+    type: Literal["work_cancel_requested"]
+    #: The id of the item.
+    work_id: str
+    #: The reason of the cancellation, for people.
+    reason: str
+
+
+class WorkCancelledFact(TypedDict):
+    """An item was cancelled."""
+    #: The name of the fact.
+    type: Literal["work_cancelled"]
+    #: The id of the item.
+    work_id: str
+    #: The reason of the cancellation, for people.
+    reason: str
+
+
+class WorkExpiredFact(TypedDict):
+    """A claim ended without a report from its holder."""
+    #: The name of the fact.
+    type: Literal["work_expired"]
+    #: The id of the item.
+    work_id: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: Why the claim ended.
+    reason: Literal["lease-expired", "timeout", "node-gone", "process-gone"]
+    #: The new status of the item.
+    status: Literal["pending", "timeout", "cancelled"]
+
+
+class WorkRetriedFact(TypedDict):
+    """An ended item waits again, with all its attempts."""
+    #: The name of the fact.
+    type: Literal["work_retried"]
+    #: The id of the item.
+    work_id: str
+    #: Nodes that may not claim the item.
+    excluded_nodes: list[str]
+    #: The new status of the item.
+    status: Literal["scheduled", "pending"]
+
+
+class WorkDependencyFailedFact(TypedDict):
+    """An item failed with a dependency, or stopped waiting for it."""
+    #: The name of the fact.
+    type: Literal["work_dependency_failed"]
+    #: The id of the item.
+    work_id: str
+    #: The item that ended or was removed without completing.
+    dependency: str
+    #: The new status of the item.
+    status: Literal["scheduled", "pending", "failed"]
+
+
+class WorkDependentsSettledFact(TypedDict):
+    """The dependents of an uncompleted item are settled."""
+    #: The name of the fact.
+    type: Literal["work_dependents_settled"]
+    #: The id of the item.
+    work_id: str
+
+
+class WorkPurgedFact(TypedDict):
+    """Items were deleted."""
+    #: The name of the fact.
+    type: Literal["work_purged"]
+    #: The name of the queue.
+    queue: str
+    #: The deleted items.
+    work_ids: list[str]
+
+
+class QueueSetFact(TypedDict):
+    """The limits of a queue were set."""
+    #: The name of the fact.
+    type: Literal["queue_set"]
+    #: The name of the queue.
+    queue: str
+    #: Waiting items at which the level becomes `throttle`.
+    soft: int
+    #: Waiting items at which the level becomes `reject`.
+    hard: int
+    #: Waiting items at which the level is `none` again.
+    recovery: int
+
+
+class QueuePausedFact(TypedDict):
+    """A queue was paused."""
+    #: The name of the fact.
+    type: Literal["queue_paused"]
+    #: The name of the queue.
+    queue: str
+
+
+class QueueResumedFact(TypedDict):
+    """A paused queue was resumed."""
+    #: The name of the fact.
+    type: Literal["queue_resumed"]
+    #: The name of the queue.
+    queue: str
+
+
+class QueueLevelChangedFact(TypedDict):
+    """The backpressure level of a queue changed."""
+    #: The name of the fact.
+    type: Literal["queue_level_changed"]
+    #: The name of the queue.
+    queue: str
+    #: `throttle`: add less. `reject`: new items are refused.
+    level: Literal["none", "throttle", "reject"]
+
+
+class SealedLogKeptFact(TypedDict):
+    """The log of a sealed group was retained."""
+    #: The name of the fact.
+    type: Literal["sealed_log_kept"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+    #: The entry that sealed the log.
+    sealed_index: int
+    #: The term of the entry that sealed the log.
+    sealed_term: int
+    #: The digest of all outcomes up to the seal.
+    sealed_root: str
+    #: When `main` recorded the seal, in milliseconds since 1970.
+    sealed_at: float
+    #: When the log is deleted, in milliseconds since 1970.
+    kept_until: float
+
+
+class SealedLogDeletedFact(TypedDict):
+    """The log of a sealed group was deleted."""
+    #: The name of the fact.
+    type: Literal["sealed_log_deleted"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+
+
+class GroupSummarizedFactJobsItem(TypedDict):
+    #: A status that at least one job has.
+    status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
+    #: The number of jobs in this status.
+    count: int
+
+
+class GroupSummarizedFactDcJobsItem(TypedDict):
+    #: A status that at least one job has.
+    status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
+    #: The number of jobs in this status.
+    count: int
+
+
+class GroupSummarizedFact(TypedDict):
+    """A group reported its jobs by status."""
+    #: The name of the fact.
+    type: Literal["group_summarized"]
+    #: The name of the group, such as `job/42`.
+    group: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+    #: The entry of the group after which its jobs were counted.
+    index: int
+    #: Its jobs across datacenters, by status.
+    jobs: list[GroupSummarizedFactJobsItem]
+    #: Its jobs inside datacenters, by status.
+    dc_jobs: list[GroupSummarizedFactDcJobsItem]
+
+
+class GateJobNotedFact(TypedDict):
+    """The group of a gate reported the status of a job."""
+    #: The name of the fact.
+    type: Literal["gate_job_noted"]
+    #: The group of the gate that has the job.
+    group: str
+    #: The id of the job.
+    job_id: str
+    #: The status of the job. It never moves back.
+    status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
+    #: When the job was added, in milliseconds since 1970.
+    created_at: int
+    #: When the job ended, or null if it is not over.
+    ended_at: Optional[int]
+    #: The entry of that group which last changed the job.
+    changed_index: int
+
+
+class _GroupCreatedFactRequired(TypedDict):
+    #: The name of the fact.
+    type: Literal["group_created"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+    #: Whether the group belongs to a job or to a gate.
+    kind: Literal["job", "gate"]
+    #: The nodes that vote; empty: those of `main`.
+    voters: list[str]
+
+
+class GroupCreatedFact(_GroupCreatedFactRequired, total=False):
+    """A group was created."""
+    #: The time from the end of its last job to its seal; null: only an operator seals it.
+    seal_after_seconds: Optional[int]
+
+
+class GroupJobMovedFact(TypedDict):
+    """The job of a group was cancelled, ended or added again in `main`."""
+    #: The name of the fact.
+    type: Literal["group_job_moved"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The id of the job.
+    job_id: str
+    #: For `job/<id>`: the status of the job `<id>` in `main` or in the group of a gate, if it was cancelled or ended during the life of this group.
+    status: Optional[Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]]
+
+
+class GroupFoundedFactMembersItem(TypedDict):
+    #: The id of the node.
+    id: str
+    #: The id of its data directory.
+    store: str
+    #: The addresses of the node, best first.
+    addresses: list[str]
+
+
+class GroupFoundedFact(TypedDict):
+    """A group got its first members."""
+    #: The name of the fact.
+    type: Literal["group_founded"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+    #: The voters with which the group was founded.
+    members: list[GroupFoundedFactMembersItem]
+
+
+class GroupSealedFact(TypedDict):
+    """A group ended because its log was sealed."""
+    #: The name of the fact.
+    type: Literal["group_sealed"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+    #: The entry that sealed the log.
+    sealed_index: int
+    #: The digest of all outcomes up to the seal.
+    sealed_root: str
+
+
+class GroupDestroyedFact(TypedDict):
+    """A group was destroyed with its log."""
+    #: The name of the fact.
+    type: Literal["group_destroyed"]
+    #: The name of the group, such as `job/42`.
+    id: str
+    #: The token of the entry that created the group, as in `<id>@<incarnation>`.
+    incarnation: int
+
+
+class NodeRegisteredFact(TypedDict):
+    """A node registered with the description in the command."""
+    #: The name of the fact.
+    type: Literal["node_registered"]
+    #: The id of the node.
+    node_id: str
+    #: The previous entry that changed the node; 0: none.
+    before: int
+
+
+class NodeStateChangedFact(TypedDict):
+    """A node was found alive, came under suspicion, died or left."""
+    #: The name of the fact.
+    type: Literal["node_state_changed"]
+    #: The id of the node.
+    node_id: str
+    #: The previous entry that changed the node; 0: none.
+    before: int
+    #: The state in the log. `suspect`: it did not answer and may be dead.
+    state: Literal["alive", "suspect", "dead", "left"]
+    #: Rises when the node refutes a false report about it.
+    incarnation: int
+
+
+class NodeDrainedFact(TypedDict):
+    """A node was drained, and gets no new work."""
+    #: The name of the fact.
+    type: Literal["node_drained"]
+    #: The id of the node.
+    node_id: str
+    #: The previous entry that changed the node; 0: none.
+    before: int
+
+
+class NodeUndrainedFact(TypedDict):
+    """A node is no longer drained."""
+    #: The name of the fact.
+    type: Literal["node_undrained"]
+    #: The id of the node.
+    node_id: str
+    #: The previous entry that changed the node; 0: none.
+    before: int
+
+
+class NodeLevelSetFact(TypedDict):
+    """The load or health of a node reached another level."""
+    #: The name of the fact.
+    type: Literal["node_level_set"]
+    #: The id of the node.
+    node_id: str
+    #: The previous entry that changed the node; 0: none.
+    before: int
+    #: Its load and health. Unless `normal`, it gets items last, and no jobs.
+    level: Literal["normal", "degraded", "overloaded"]
+
+
+class NodeForgottenFact(TypedDict):
+    """A node that had died or left was deleted to make room."""
+    #: The name of the fact.
+    type: Literal["node_forgotten"]
+    #: The id of the node.
+    node_id: str
+
+
+class NodeBenchedFact(TypedDict):
+    """A machine was benched, because it failed items that others completed."""
+    #: The name of the fact.
+    type: Literal["node_benched"]
+    #: The id of the machine.
+    node_id: str
+    #: The number of the failed items that other machines have completed.
+    items: int
+    #: When the machine gets work again, in milliseconds since 1970.
+    until: float
+    #: The entry of the previous change of the machine.
+    before: int
+
+
+class NodeUnbenchedFact(TypedDict):
+    """A benched machine gets work again."""
+    #: The name of the fact.
+    type: Literal["node_unbenched"]
+    #: The id of the machine.
+    node_id: str
+    #: What ended the benching. `needed`: too much of a shrunken fleet was benched.
+    reason: Literal["time", "operator", "needed"]
+    #: The entry of the previous change of the machine.
+    before: int
+
+
+class NodeSlowedFact(TypedDict):
+    """A machine that keeps failing must pause."""
+    #: The name of the fact.
+    type: Literal["node_slowed"]
+    #: The id of the machine.
+    node_id: str
+    #: When the machine gets work again, in milliseconds since 1970.
+    until: float
+
+
+class NodeSlowdownEndedFact(TypedDict):
+    """The pause of a slowed machine ended."""
+    #: The name of the fact.
+    type: Literal["node_slowdown_ended"]
+    #: The id of the machine.
+    node_id: str
+
+
+class NodeFailuresForgottenFact(TypedDict):
+    """An operator cleared the failures of a machine."""
+    #: The name of the fact.
+    type: Literal["node_failures_forgotten"]
+    #: The id of the machine.
+    node_id: str
+
+
+class JobClaimedFact(TypedDict):
+    """A gate or manager was granted a claim on a job."""
+    #: The name of the fact.
+    type: Literal["job_claimed"]
+    #: The claimed role. Only `job_leader` belongs to a job inside a datacenter.
+    kind: Literal["gate_leader", "dc_manager", "dc_lease", "job_leader"]
+    #: The id of the job.
+    job_id: str
+    #: The datacenter; null: the claim is on the whole job.
+    dc_id: Optional[str]
+    #: The gate or manager that was granted the claim.
+    holder: str
+    #: The address of the holder of the claim.
+    address: Optional[str]
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+    #: The length of the lease in milliseconds; null: no lease.
+    lease_ms: Optional[int]
+    #: The gate session that keeps the lease alive, if any.
+    session: Optional[int]
+
+
+class JobClaimReleasedFact(TypedDict):
+    """A claim on a job was released."""
+    #: The name of the fact.
+    type: Literal["job_claim_released"]
+    #: The claimed role. Only `job_leader` belongs to a job inside a datacenter.
+    kind: Literal["gate_leader", "dc_manager", "dc_lease", "job_leader"]
+    #: The id of the job.
+    job_id: str
+    #: The datacenter; null: the claim is on the whole job.
+    dc_id: Optional[str]
+    #: The gate or manager that was granted the claim.
+    holder: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class DcLeaseExpiredFact(TypedDict):
+    """The lease of a gate for one datacenter of a job ran out."""
+    #: The name of the fact.
+    type: Literal["dc_lease_expired"]
+    #: The id of the job.
+    job_id: str
+    #: The datacenter; null: the claim is on the whole job.
+    dc_id: Optional[str]
+    #: The gate or manager that was granted the claim.
+    holder: str
+    #: The fencing token of the grant. A later grant always has a higher one.
+    token: int
+
+
+class GateSessionEndedFact(TypedDict):
+    """The session of a gate ended."""
+    #: The name of the fact.
+    type: Literal["gate_session_ended"]
+    #: The id of the gate.
+    gate_id: str
+    #: The entry that began the session, which lasts while the gate renews its lease in time.
+    session: int
+    #: Why the session ended.
+    reason: Literal["dead", "left", "expired", "restarted"]
+
+
+class GateRenewedFact(TypedDict):
+    """A gate was reported alive, and its lease began anew."""
+    #: The name of the fact.
+    type: Literal["gate_renewed"]
+    #: The id of the gate.
+    gate_id: str
+    #: The address of the gate.
+    address: Optional[str]
+    #: The entry that began the session, which lasts while the gate renews its lease in time.
+    session: int
+    #: The length of the lease in milliseconds.
+    lease_ms: int
+
+
+class GateStateChangedFact(TypedDict):
+    """A gate became suspect or gone."""
+    #: The name of the fact.
+    type: Literal["gate_state_changed"]
+    #: The id of the gate.
+    gate_id: str
+    #: The last recorded state of the gate.
+    state: Literal["alive", "suspect", "gone"]
+
+
+class GateForgottenFact(TypedDict):
+    """A gate that was gone was deleted to make room for another."""
+    #: The name of the fact.
+    type: Literal["gate_forgotten"]
+    #: The id of the gate.
+    gate_id: str
+
+
+class DcResultSetFact(TypedDict):
+    """A datacenter reported the end of a job."""
+    #: The name of the fact.
+    type: Literal["dc_result_set"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: How the job ended in the datacenter.
+    status: Literal["failed", "cancelled", "timeout", "completed"]
+
+
+class WorkflowDcResultSetFact(TypedDict):
+    """A datacenter reported a workflow result."""
+    #: The name of the fact.
+    type: Literal["workflow_dc_result_set"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The id of the workflow.
+    workflow_id: str
+
+
+class JobEndedFact(TypedDict):
+    """A job ended because all its target datacenters have reported."""
+    #: The name of the fact.
+    type: Literal["job_ended"]
+    #: The id of the job.
+    job_id: str
+    #: The final status of the job.
+    status: Literal["failed", "cancelled", "timeout", "completed"]
+
+
+class JobSetFact(TypedDict):
+    """A job was added or updated with the fields of the command."""
+    #: The name of the fact.
+    type: Literal["job_set"]
+    #: The id of the job.
+    job_id: str
+
+
+class JobTargetsSetFact(TypedDict):
+    """The target datacenters of a job were set."""
+    #: The name of the fact.
+    type: Literal["job_targets_set"]
+    #: The id of the job.
+    job_id: str
+    #: The datacenters in which the job is to run.
+    target_dcs: list[str]
+
+
+class JobFencedFact(TypedDict):
+    """The fence token of a job was raised."""
+    #: The name of the fact.
+    type: Literal["job_fenced"]
+    #: The id of the job.
+    job_id: str
+    #: Claims of the job with a lower token have ended.
+    fence_token: int
+
+
+class JobCallbackSetFact(TypedDict):
+    """The callback address of a job was set or removed."""
+    #: The name of the fact.
+    type: Literal["job_callback_set"]
+    #: The id of the job.
+    job_id: str
+    #: The address to notify when the job ends. Quorate stores it, and sends nothing.
+    callback_addr: Optional[str]
+
+
+class JobSubmissionSetFact(TypedDict):
+    """A job got the submission in the command."""
+    #: The name of the fact.
+    type: Literal["job_submission_set"]
+    #: The id of the job.
+    job_id: str
+
+
+class JobDeletedFact(TypedDict):
+    """A job was deleted with its claims and results."""
+    #: The name of the fact.
+    type: Literal["job_deleted"]
+    #: The id of the job.
+    job_id: str
+
+
+class WorkflowRegisteredFact(TypedDict):
+    """A workflow was added to a job inside a datacenter."""
+    #: The name of the fact.
+    type: Literal["workflow_registered"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The id of the workflow.
+    workflow_id: str
+
+
+class WorkflowMovedFact(TypedDict):
+    """The status of a workflow changed."""
+    #: The name of the fact.
+    type: Literal["workflow_moved"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The id of the workflow.
+    workflow_id: str
+    #: The status of the workflow.
+    status: Literal["pending", "assigned", "running", "completed", "failed", "cancelled", "aggregated", "aggregation_failed"]
+    #: The error that came with this status, if any.
+    error: Optional[str]
+
+
+class SubWorkflowRegisteredFact(TypedDict):
+    """A part of a workflow was assigned to a worker."""
+    #: The name of the fact.
+    type: Literal["sub_workflow_registered"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The id of the workflow.
+    workflow_id: str
+    #: The worker that runs this part of the workflow.
+    worker_id: str
+
+
+class WorkflowProgressedFact(TypedDict):
+    """A worker reported the progress of its part."""
+    #: The name of the fact.
+    type: Literal["workflow_progressed"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The id of the workflow.
+    workflow_id: str
+    #: The worker that runs this part of the workflow.
+    worker_id: str
+
+
+class SubWorkflowEndedFact(TypedDict):
+    """A worker reported the result of its part."""
+    #: The name of the fact.
+    type: Literal["sub_workflow_ended"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The id of the workflow.
+    workflow_id: str
+    #: The worker that runs this part of the workflow.
+    worker_id: str
+
+
+class DcJobMovedFact(TypedDict):
+    """The status of a job inside a datacenter changed."""
+    #: The name of the fact.
+    type: Literal["dc_job_moved"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The status of the job. It never moves back.
+    status: Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]
+
+
+class DcJobForgottenFact(TypedDict):
+    """A job inside a datacenter was deleted with its workflows."""
+    #: The name of the fact.
+    type: Literal["dc_job_forgotten"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+
+
+class DcJobCreatedFact(TypedDict):
+    """A job was added to a datacenter."""
+    #: The name of the fact.
+    type: Literal["dc_job_created"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+
+
+class DcJobTrackedFact(TypedDict):
+    """A job that was submitted to another manager was added."""
+    #: The name of the fact.
+    type: Literal["dc_job_tracked"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+
+
+class DcJobConfirmedFact(TypedDict):
+    """A node confirmed free capacity for a job."""
+    #: The name of the fact.
+    type: Literal["dc_job_confirmed"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The node that has free capacity for the job.
+    node_id: str
+
+
+class DcJobContextUpdatedFact(TypedDict):
+    """The context that the workflows of a job share was updated."""
+    #: The name of the fact.
+    type: Literal["dc_job_context_updated"]
+    #: The id of the job.
+    job_id: str
+    #: The name of the datacenter.
+    dc_id: str
+    #: The number of updates of the context.
+    layer_version: int
+
+
+class HistoryBegunFact(TypedDict):
+    """The log resumed from an older copy."""
+    #: The name of the fact.
+    type: Literal["history_begun"]
+    #: The id of the new history.
+    history: str
+    #: The id of the previous history.
+    former: str
+    #: The last entry that the new history shares with the former one.
+    after: int
+    #: The token of an entry in this history, minus its index.
+    token_offset: int
+    #: When the history began, in milliseconds since 1970.
+    begun_at: float
+
+
+class StatsWindowFlushedFact(TypedDict):
+    """A node added the measurements in the command."""
+    #: The name of the fact.
+    type: Literal["stats_window_flushed"]
+    #: The node that took the measurements.
+    node_id: str
+
+
+class TrainingConfigAddedFact(TypedDict):
+    """A training configuration was added."""
+    #: The name of the fact.
+    type: Literal["training_config_added"]
+    #: The name of a training configuration, such as `hex8_2p`.
+    config: str
+
+
+class TrainingConfiguredFact(TypedDict):
+    """A configuration got the settings in the command."""
+    #: The name of the fact.
+    type: Literal["training_configured"]
+    #: The name of a training configuration, such as `hex8_2p`.
+    config: str
+
+
+class TrainingReportedFact(TypedDict):
+    """Games or a rating were reported for a configuration."""
+    #: The name of the fact.
+    type: Literal["training_reported"]
+    #: The name of a training configuration, such as `hex8_2p`.
+    config: str
+    #: The games that this report adds.
+    games: int
+    #: The reported rating, rounded; null: none.
+    elo: Optional[int]
+
+
+class TrainingTriggeredFact(TypedDict):
+    """A training run was triggered."""
+    #: The name of the fact.
+    type: Literal["training_triggered"]
+    #: The name of a training configuration, such as `hex8_2p`.
+    config: str
+    #: The item of the run.
+    work_id: str
+    #: All games that were reported.
+    games: int
+    #: The priority of the run.
+    priority: int
+
+
+class TrainingResumedFact(TypedDict):
+    """The count of stagnant runs was reset, which ends a pause."""
+    #: The name of the fact.
+    type: Literal["training_resumed"]
+    #: The name of a training configuration, such as `hex8_2p`.
+    config: str
+
+
+class TrainingDeletedFact(TypedDict):
+    """A training configuration was deleted."""
+    #: The name of the fact.
+    type: Literal["training_deleted"]
+    #: The name of a training configuration, such as `hex8_2p`.
+    config: str
+
+
+class TrainingThresholdsSetFact(TypedDict):
+    """New training thresholds came into force."""
+    #: The name of the fact.
+    type: Literal["training_thresholds_set"]
+    #: New games that trigger a run.
+    min_games: int
+    #: The least time between two triggers of a configuration.
+    interval_ms: int
+    #: The age of a model at which one new game triggers a run.
+    stale_ms: int
+    #: The gain that promotes a model. A run with less is stagnant.
+    min_elo_gain: int
+    #: Stagnant runs in a row that pause training.
+    max_stagnant_runs: int
+
+
+class WebhookPutFact(TypedDict):
+    """A webhook was created or replaced, as the command describes it."""
+    #: The name of the fact.
+    type: Literal["webhook_put"]
+    #: The name of the webhook.
+    id: str
+
+
+class WebhookDeletedFact(TypedDict):
+    """A webhook and its waiting events were deleted."""
+    #: The name of the fact.
+    type: Literal["webhook_deleted"]
+    #: The name of the webhook.
+    id: str
+
+
+class WebhookTestedFact(TypedDict):
+    """A test event was queued for a webhook."""
+    #: The name of the fact.
+    type: Literal["webhook_tested"]
+    #: The name of the webhook.
+    id: str
+
+
+class WebhookResealedFact(TypedDict):
+    """The secrets of a webhook were encrypted with a new key."""
+    #: The name of the fact.
+    type: Literal["webhook_resealed"]
+    #: The name of the webhook.
+    id: str
+
+
+class WebhookDeliveredFact(TypedDict):
+    """The receiver took an event."""
+    #: The name of the fact.
+    type: Literal["webhook_delivered"]
+    #: The name of the webhook.
+    id: str
+    #: The sequence number of an event of this webhook.
+    sequence: int
+
+
+class WebhookFailedFact(TypedDict):
+    """The delivery of an event failed."""
+    #: The name of the fact.
+    type: Literal["webhook_failed"]
+    #: The name of the webhook.
+    id: str
+    #: Why the attempt failed.
+    error: str
+
+
+class WebhookEventsSkippedFact(TypedDict):
+    """An operator gave up waiting events."""
+    #: The name of the fact.
+    type: Literal["webhook_events_skipped"]
+    #: The name of the webhook.
+    id: str
+    #: The last event to give up.
+    through: int
+
+
+class LeaderChangedFact(TypedDict):
+    """A leader began its term while a webhook subscribed to that event."""
+    #: The name of the fact.
+    type: Literal["leader_changed"]
+    #: The node id of the new leader.
+    leader_id: str
+
+
+class DivergenceReportedFact(TypedDict):
+    """Two nodes decided an entry differently."""
+    #: The name of the fact.
+    type: Literal["divergence_reported"]
+    #: The group of the entry.
+    group: str
+    #: The index of the entry.
+    entry: int
+    #: The node that found the difference.
+    node_id: str
+    #: The node that it differs from.
+    other: str
+    #: Whether a majority agrees with `node_id`.
+    verdict: Literal["right", "wrong", "unknown"]
+
+
+class LogSealedFact(TypedDict):
+    """The log of this group was sealed."""
+    #: The name of the fact.
+    type: Literal["log_sealed"]
+    #: Who sealed the log.
+    actor: str
+
+
+class FleetChangeRecordedFact(TypedDict):
+    """The group copied from `main` that a node joined, died or left."""
+    #: The name of the fact.
+    type: Literal["fleet_change_recorded"]
+    #: The id of the node.
+    node_id: str
+    #: `join`: the node registered for the first time, or returned.
+    event: Literal["join", "dead", "left"]
+    #: The token of the entry of `main` that recorded it.
+    token: int
+
+
+#: A fact that narrows by `fact["type"]`. A newer node can send further types.
+TypedFact = Union[
+    ClockCorrectedFact,
+    RulesVersionRaisedFact,
+    StateRootAgreedFact,
+    ClientSessionOpenedFact,
+    SessionOpenedFact,
+    SessionClosedFact,
+    LockWaitBeganFact,
+    LockWaitConfirmedFact,
+    LockWaitAbandonedFact,
+    LockWaitExpiredFact,
+    LockOfferedFact,
+    LockWaitersCalledFact,
+    LockAcquiredFact,
+    LockRenewedFact,
+    LockReleasedFact,
+    LockDelayedFact,
+    LockExpiredFact,
+    JobAssignedFact,
+    JobPlacedFact,
+    JobStartedFact,
+    JobAssignmentCompletedFact,
+    JobAssignmentFailedFact,
+    JobReassignedFact,
+    GpuPowerSetFact,
+    WorkAddedFact,
+    WorkActivatedFact,
+    WorkClaimedFact,
+    WorkReservedFact,
+    WorkUnreservedFact,
+    WorkStartedFact,
+    WorkExtendedFact,
+    WorkCompletedFact,
+    WorkFailedFact,
+    WorkReadmittedFact,
+    WorkReleasedFact,
+    WorkCancelRequestedFact,
+    WorkCancelledFact,
+    WorkExpiredFact,
+    WorkRetriedFact,
+    WorkDependencyFailedFact,
+    WorkDependentsSettledFact,
+    WorkPurgedFact,
+    QueueSetFact,
+    QueuePausedFact,
+    QueueResumedFact,
+    QueueLevelChangedFact,
+    SealedLogKeptFact,
+    SealedLogDeletedFact,
+    GroupSummarizedFact,
+    GateJobNotedFact,
+    GroupCreatedFact,
+    GroupJobMovedFact,
+    GroupFoundedFact,
+    GroupSealedFact,
+    GroupDestroyedFact,
+    NodeRegisteredFact,
+    NodeStateChangedFact,
+    NodeDrainedFact,
+    NodeUndrainedFact,
+    NodeLevelSetFact,
+    NodeForgottenFact,
+    NodeBenchedFact,
+    NodeUnbenchedFact,
+    NodeSlowedFact,
+    NodeSlowdownEndedFact,
+    NodeFailuresForgottenFact,
+    JobClaimedFact,
+    JobClaimReleasedFact,
+    DcLeaseExpiredFact,
+    GateSessionEndedFact,
+    GateRenewedFact,
+    GateStateChangedFact,
+    GateForgottenFact,
+    DcResultSetFact,
+    WorkflowDcResultSetFact,
+    JobEndedFact,
+    JobSetFact,
+    JobTargetsSetFact,
+    JobFencedFact,
+    JobCallbackSetFact,
+    JobSubmissionSetFact,
+    JobDeletedFact,
+    WorkflowRegisteredFact,
+    WorkflowMovedFact,
+    SubWorkflowRegisteredFact,
+    WorkflowProgressedFact,
+    SubWorkflowEndedFact,
+    DcJobMovedFact,
+    DcJobForgottenFact,
+    DcJobCreatedFact,
+    DcJobTrackedFact,
+    DcJobConfirmedFact,
+    DcJobContextUpdatedFact,
+    HistoryBegunFact,
+    StatsWindowFlushedFact,
+    TrainingConfigAddedFact,
+    TrainingConfiguredFact,
+    TrainingReportedFact,
+    TrainingTriggeredFact,
+    TrainingResumedFact,
+    TrainingDeletedFact,
+    TrainingThresholdsSetFact,
+    WebhookPutFact,
+    WebhookDeletedFact,
+    WebhookTestedFact,
+    WebhookResealedFact,
+    WebhookDeliveredFact,
+    WebhookFailedFact,
+    WebhookEventsSkippedFact,
+    LeaderChangedFact,
+    DivergenceReportedFact,
+    LogSealedFact,
+    FleetChangeRecordedFact,
+]
+
+
+#: The name of a fact.
+FactType = Literal[
+    "clock_corrected",
+    "rules_version_raised",
+    "state_root_agreed",
+    "client_session_opened",
+    "session_opened",
+    "session_closed",
+    "lock_wait_began",
+    "lock_wait_confirmed",
+    "lock_wait_abandoned",
+    "lock_wait_expired",
+    "lock_offered",
+    "lock_waiters_called",
+    "lock_acquired",
+    "lock_renewed",
+    "lock_released",
+    "lock_delayed",
+    "lock_expired",
+    "job_assigned",
+    "job_placed",
+    "job_started",
+    "job_assignment_completed",
+    "job_assignment_failed",
+    "job_reassigned",
+    "gpu_power_set",
+    "work_added",
+    "work_activated",
+    "work_claimed",
+    "work_reserved",
+    "work_unreserved",
+    "work_started",
+    "work_extended",
+    "work_completed",
+    "work_failed",
+    "work_readmitted",
+    "work_released",
+    "work_cancel_requested",
+    "work_cancelled",
+    "work_expired",
+    "work_retried",
+    "work_dependency_failed",
+    "work_dependents_settled",
+    "work_purged",
+    "queue_set",
+    "queue_paused",
+    "queue_resumed",
+    "queue_level_changed",
+    "sealed_log_kept",
+    "sealed_log_deleted",
+    "group_summarized",
+    "gate_job_noted",
+    "group_created",
+    "group_job_moved",
+    "group_founded",
+    "group_sealed",
+    "group_destroyed",
+    "node_registered",
+    "node_state_changed",
+    "node_drained",
+    "node_undrained",
+    "node_level_set",
+    "node_forgotten",
+    "node_benched",
+    "node_unbenched",
+    "node_slowed",
+    "node_slowdown_ended",
+    "node_failures_forgotten",
+    "job_claimed",
+    "job_claim_released",
+    "dc_lease_expired",
+    "gate_session_ended",
+    "gate_renewed",
+    "gate_state_changed",
+    "gate_forgotten",
+    "dc_result_set",
+    "workflow_dc_result_set",
+    "job_ended",
+    "job_set",
+    "job_targets_set",
+    "job_fenced",
+    "job_callback_set",
+    "job_submission_set",
+    "job_deleted",
+    "workflow_registered",
+    "workflow_moved",
+    "sub_workflow_registered",
+    "workflow_progressed",
+    "sub_workflow_ended",
+    "dc_job_moved",
+    "dc_job_forgotten",
+    "dc_job_created",
+    "dc_job_tracked",
+    "dc_job_confirmed",
+    "dc_job_context_updated",
+    "history_begun",
+    "stats_window_flushed",
+    "training_config_added",
+    "training_configured",
+    "training_reported",
+    "training_triggered",
+    "training_resumed",
+    "training_deleted",
+    "training_thresholds_set",
+    "webhook_put",
+    "webhook_deleted",
+    "webhook_tested",
+    "webhook_resealed",
+    "webhook_delivered",
+    "webhook_failed",
+    "webhook_events_skipped",
+    "leader_changed",
+    "divergence_reported",
+    "log_sealed",
+    "fleet_change_recorded",
+]
+
+
+#: A name, or a pattern whose `*` stands for the first or last words of a name.
+FactPattern = Literal[
+    FactType,
+    "*",
+    "*_abandoned",
+    "*_acquired",
+    "*_activated",
+    "*_added",
+    "*_agreed",
+    "*_assigned",
+    "*_assignment_completed",
+    "*_assignment_failed",
+    "*_began",
+    "*_begun",
+    "*_benched",
+    "*_callback_set",
+    "*_called",
+    "*_cancel_requested",
+    "*_cancelled",
+    "*_change_recorded",
+    "*_changed",
+    "*_claim_released",
+    "*_claimed",
+    "*_closed",
+    "*_completed",
+    "*_config_added",
+    "*_configured",
+    "*_confirmed",
+    "*_context_updated",
+    "*_corrected",
+    "*_created",
+    "*_dc_result_set",
+    "*_delayed",
+    "*_deleted",
+    "*_delivered",
+    "*_dependency_failed",
+    "*_dependents_settled",
+    "*_destroyed",
+    "*_drained",
+    "*_ended",
+    "*_events_skipped",
+    "*_expired",
+    "*_extended",
+    "*_failed",
+    "*_failures_forgotten",
+    "*_fenced",
+    "*_flushed",
+    "*_forgotten",
+    "*_founded",
+    "*_job_confirmed",
+    "*_job_context_updated",
+    "*_job_created",
+    "*_job_forgotten",
+    "*_job_moved",
+    "*_job_noted",
+    "*_job_tracked",
+    "*_kept",
+    "*_lease_expired",
+    "*_level_changed",
+    "*_level_set",
+    "*_log_deleted",
+    "*_log_kept",
+    "*_moved",
+    "*_noted",
+    "*_offered",
+    "*_opened",
+    "*_paused",
+    "*_placed",
+    "*_power_set",
+    "*_progressed",
+    "*_purged",
+    "*_put",
+    "*_raised",
+    "*_readmitted",
+    "*_reassigned",
+    "*_recorded",
+    "*_registered",
+    "*_released",
+    "*_renewed",
+    "*_reported",
+    "*_requested",
+    "*_resealed",
+    "*_reserved",
+    "*_result_set",
+    "*_resumed",
+    "*_retried",
+    "*_root_agreed",
+    "*_sealed",
+    "*_session_ended",
+    "*_session_opened",
+    "*_set",
+    "*_settled",
+    "*_skipped",
+    "*_slowdown_ended",
+    "*_slowed",
+    "*_started",
+    "*_state_changed",
+    "*_submission_set",
+    "*_summarized",
+    "*_targets_set",
+    "*_tested",
+    "*_thresholds_set",
+    "*_tracked",
+    "*_triggered",
+    "*_unbenched",
+    "*_undrained",
+    "*_unreserved",
+    "*_updated",
+    "*_version_raised",
+    "*_wait_abandoned",
+    "*_wait_began",
+    "*_wait_confirmed",
+    "*_wait_expired",
+    "*_waiters_called",
+    "*_window_flushed",
+    "*_workflow_ended",
+    "*_workflow_registered",
+    "client_*",
+    "client_session_*",
+    "clock_*",
+    "dc_*",
+    "dc_job_*",
+    "dc_job_context_*",
+    "dc_lease_*",
+    "dc_result_*",
+    "divergence_*",
+    "fleet_*",
+    "fleet_change_*",
+    "gate_*",
+    "gate_job_*",
+    "gate_session_*",
+    "gate_state_*",
+    "gpu_*",
+    "gpu_power_*",
+    "group_*",
+    "group_job_*",
+    "history_*",
+    "job_*",
+    "job_assignment_*",
+    "job_callback_*",
+    "job_claim_*",
+    "job_submission_*",
+    "job_targets_*",
+    "leader_*",
+    "lock_*",
+    "lock_wait_*",
+    "lock_waiters_*",
+    "log_*",
+    "node_*",
+    "node_failures_*",
+    "node_level_*",
+    "node_slowdown_*",
+    "node_state_*",
+    "queue_*",
+    "queue_level_*",
+    "rules_*",
+    "rules_version_*",
+    "sealed_*",
+    "sealed_log_*",
+    "session_*",
+    "state_*",
+    "state_root_*",
+    "stats_*",
+    "stats_window_*",
+    "sub_*",
+    "sub_workflow_*",
+    "training_*",
+    "training_config_*",
+    "training_thresholds_*",
+    "webhook_*",
+    "webhook_events_*",
+    "work_*",
+    "work_cancel_*",
+    "work_dependency_*",
+    "work_dependents_*",
+    "workflow_*",
+    "workflow_dc_*",
+    "workflow_dc_result_*",
+]
+
+
 WorkStatus = Literal["scheduled", "pending", "claimed", "running", "completed", "failed", "cancelled", "timeout", "dead"]
 
 
