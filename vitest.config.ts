@@ -8,6 +8,7 @@ const DEEP = ['test/{end-to-end,faults,package,simulation}/**/*.test.ts', 'test/
 /** Unit and deep tests that the release set runs again, with more cases (`test/property-runs.ts`). */
 const REPEATED = [
   'test/api/past/same-as-then.deep.test.ts',
+  'test/api/watch/mirror.deep.test.ts',
   'test/linearizability/*.test.ts',
   'test/projections/{same-prefix,main-projections}.test.ts',
   'test/projections/locks/locks.test.ts',

@@ -87,6 +87,8 @@ export interface MachineLimits {
   readonly query?: (asked: MachineRequest) => unknown;
   /** Returns the reply that the machine receives. For a read, it runs on the state that the reply was built from. */
   readonly reply?: (reply: Reply, asked: MachineRequest) => Reply;
+  /** The filter of a list that a machine's watch sets to the machine's name. Without it, a machine cannot watch the list. */
+  readonly watchedBy?: string;
 }
 
 export interface Endpoint extends Audience {

@@ -3,7 +3,7 @@
  * null on the last page.
  */
 import type { Page, PageRequest } from '../../projections/tables/page.ts';
-import { content, JSON_TYPE, ok, type Reply } from './endpoint.ts';
+import { content, JSON_TYPE, type Reply } from './endpoint.ts';
 import { CURSOR, cursorOf, LIMIT } from './fields.ts';
 
 /** The query parameters common to all lists. */
@@ -45,17 +45,4 @@ function countFittingItems(texts: readonly string[]): number {
     return room < 0;
   });
   return beyond === -1 ? texts.length : Math.max(1, beyond);
-}
-
-/** Returns a page that contains `item` if the item exists and matches `wanted`, and an empty page otherwise. */
-export function singleItemPage<Item extends object>(
-  item: Item | undefined,
-  wanted: { readonly [Name in keyof Item]?: Item[Name] | undefined },
-): Reply {
-  const isWanted = (name: string): boolean => {
-    const value = wanted[name as keyof Item];
-    return value === undefined || item?.[name as keyof Item] === value;
-  };
-  const items = item !== undefined && Object.keys(wanted).every(isWanted) ? [item] : [];
-  return ok({ items, cursor: null });
 }

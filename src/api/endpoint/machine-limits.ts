@@ -47,6 +47,7 @@ const NO_ITEMS = JSON.stringify({ items: [], cursor: null });
 
 /** For a list of items. */
 export const OWN_ITEMS: MachineLimits = {
+  watchedBy: 'holder',
   check: ({ node, incoming }) => checkName(node, (incoming.query as Fields)['holder'] ?? node),
   query: ({ node, incoming }) => {
     const query = incoming.query as Fields;

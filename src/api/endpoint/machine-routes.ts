@@ -10,7 +10,7 @@ import {
 } from './endpoint.ts';
 import { isQuery } from './query.ts';
 
-const NO_LIMITS: Required<MachineLimits> = {
+const NO_LIMITS: Required<Omit<MachineLimits, 'watchedBy'>> = {
   check: () => undefined,
   query: ({ incoming }) => incoming.query,
   reply: (reply) => reply,

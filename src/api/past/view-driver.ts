@@ -12,6 +12,10 @@ import { type Base, basesOf, entryOf, type PastLog, tooOld } from './past-log.ts
 import {
   type DifferencePage,
   type DifferenceRequest,
+  FOLDED_LENGTH_MAX,
+  type FoldedChanges,
+  lengthOf,
+  type ListRequest,
   packEntries,
   PastError,
   type ViewPort,
@@ -26,6 +30,8 @@ import {
 const NEARBY = 2_000;
 /** Loading this many bytes of a snapshot takes about as long as folding one entry. */
 const BYTES_PER_ENTRY = 300;
+/** The entries after which a fold for a watch lets other reads go first. */
+const FOLDED_ENTRIES_MAX = 20_000;
 
 export interface PastProgress {
   readonly phase: 'waiting' | 'loading' | 'folding';
@@ -80,6 +86,29 @@ export class ViewDriver {
       step = await this.#port.call('supply', packEntries(entry === undefined ? [] : [entry]));
     }
     return step.reply;
+  }
+
+  /** Folds some of the entries after an index, and returns how they change the lists. */
+  async foldChanges(
+    errand: Errand,
+    after: number,
+    lists: readonly ListRequest[],
+  ): Promise<FoldedChanges> {
+    await this.seek(errand, after);
+    const { log } = errand;
+    // A failure may leave an entry half folded.
+    this.#group = undefined;
+    const upTo = Math.min(log.bounds().last, after + FOLDED_ENTRIES_MAX);
+    let folded: FoldedChanges = { index: after, items: [], isBlocked: false };
+    for await (const chunk of log.read(after + 1, upTo)) {
+      const entries = packEntries(chunk);
+      const { position, ...more } = await this.#port.call('foldChanges', { entries, lists });
+      this.#position = position;
+      folded = { ...more, items: [...folded.items, ...more.items] };
+      if (folded.isBlocked || lengthOf(folded.items) > FOLDED_LENGTH_MAX) break;
+    }
+    this.#group = groupName(log.id);
+    return folded;
   }
 
   /** Compares the states at two indices. The last comparison is reused, so further pages cost nothing. */

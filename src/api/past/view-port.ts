@@ -62,6 +62,27 @@ export interface DifferencePage {
   readonly hasMore: boolean;
 }
 
+/** A list and its filter, as a watch names them. */
+export interface ListRequest {
+  readonly route: string;
+  readonly query: Readonly<Record<string, unknown>>;
+}
+
+/** The items of a watch for the entries up to `index`. */
+export interface FoldedChanges {
+  readonly index: number;
+  readonly items: readonly string[];
+  /** Whether the next entry has no items, because it affects too many rows. */
+  readonly isBlocked: boolean;
+}
+
+/** The length of the items after which a fold for a watch stops. */
+export const FOLDED_LENGTH_MAX = 1024 * 1024;
+
+export function lengthOf(items: readonly string[]): number {
+  return items.reduce((sum, { length }) => sum + length, 0);
+}
+
 export interface ViewCalls {
   /** Replaces the view by the empty state of a group. */
   open(group: string): ViewPosition;
@@ -70,6 +91,11 @@ export interface ViewCalls {
   finishRestore(nothing: null): ViewPosition;
   fold(chunk: { readonly entries: PackedEntries; readonly target: number }): ViewPosition;
   rewind(index: number): ViewPosition;
+  /** Folds the leading entries of a chunk, and returns how they change the lists. */
+  foldChanges(chunk: {
+    readonly entries: PackedEntries;
+    readonly lists: readonly ListRequest[];
+  }): FoldedChanges & { readonly position: ViewPosition };
   request(request: ViewRequest): Promise<ViewStep>;
   /** Resumes the request that needs an entry. There is no entry if it was trimmed. */
   supply(entries: PackedEntries): Promise<ViewStep>;

@@ -10,7 +10,11 @@ import {
   assignmentView,
   listAssignments,
 } from '../../projections/assignments/assignment-queries.ts';
-import { STATUSES } from '../../projections/assignments/assignment-table.ts';
+import {
+  type AssignmentRow,
+  ASSIGNMENTS as ASSIGNMENT_TABLE,
+  STATUSES,
+} from '../../projections/assignments/assignment-table.ts';
 import {
   type Candidate,
   explainPlacement,
@@ -20,7 +24,8 @@ import {
 import { Assignment, AssignmentPage } from '../responses/assignments.ts';
 import { type Endpoint, type EndpointRequest, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
-import { list, LIST, singleItemPage } from '../endpoint/list.ts';
+import { type Filter, fits, listQuery } from '../endpoint/list-query.ts';
+import { tableSource } from '../endpoint/list-source.ts';
 import { notFound, query, resourceOr404 } from '../endpoint/query.ts';
 import { objectIn } from '../endpoint/request.ts';
 import { command } from '../endpoint/write.ts';
@@ -62,30 +67,32 @@ const VERBS: Readonly<Record<string, string>> = {
   reassign: 'reassign_job',
 };
 
+const FILTERS = {
+  node: IDENTIFIER.optional().describe('Only assignments of this node.'),
+  status: z.enum(STATUSES).optional().describe('Only assignments in this status.'),
+  job: IDENTIFIER.optional().describe('Only the assignment of this job.'),
+};
+
+function matcher({ node, status, job }: Filter<typeof FILTERS>): (row: AssignmentRow) => boolean {
+  return (row) => fits(row.node_id, node) && fits(row.status, status) && fits(row.job_id, job);
+}
+
 const ENDPOINTS: readonly Endpoint[] = [
-  query({
+  listQuery({
     path: '/v1/assignments',
     operation: 'listAssignments',
     summary: 'List job assignments.',
     response: AssignmentPage,
-    query: {
-      ...LIST,
-      node: IDENTIFIER.optional().describe('Only assignments of this node.'),
-      status: z.enum(STATUSES).optional().describe('Only assignments in this status.'),
-      job: IDENTIFIER.optional().describe('Only the assignment of this job.'),
+    filters: FILTERS,
+    page: ({ tables }, filter, request) => {
+      const { node, status, job } = filter;
+      if (job === undefined) return listAssignments(tables, { node_id: node, status }, request);
+      const rows = [assignmentView(tables, job) ?? []].flat().filter(matcher(filter));
+      return { rows, next: undefined };
     },
-    consistency: 'local',
-    reply: ({ group, query: asked }) => {
-      const { tables } = group.machine;
-      if (asked.job === undefined)
-        return list(asked, (page) =>
-          listAssignments(tables, { node_id: asked.node, status: asked.status }, page),
-        );
-      return singleItemPage(assignmentView(tables, asked.job), {
-        node_id: asked.node,
-        status: asked.status,
-      });
-    },
+    matcher,
+    key: (row) => row.job_id,
+    source: tableSource(ASSIGNMENT_TABLE),
   }),
   query({
     path: '/v1/assignments/stats',

@@ -1,31 +1,15 @@
 /** HTTP endpoints that read jobs inside a datacenter. Managers write them through `POST /v1/commands`. */
-import {
-  DcJob,
-  dcJobView,
-  listDcJobs,
-  listWorkflows,
-} from '../../projections/dc-jobs/dc-job-queries.ts';
-import { DcJobPage, WorkflowPage } from '../responses/dc-jobs.ts';
+import { DcJob, dcJobView, listWorkflows } from '../../projections/dc-jobs/dc-job-queries.ts';
+import { WorkflowPage } from '../responses/dc-jobs.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { list, LIST } from '../endpoint/list.ts';
 import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 import { DC_JOB_IDS } from '../../projections/dc-jobs/dc-job-table.ts';
-import { JOB_ID } from '../../projections/jobs/job-table.ts';
+import { LIST_DC_JOBS } from './job-lists.ts';
 
 export const DC_JOBS: readonly Endpoint[] = [
-  query({
-    path: '/v1/dc-jobs',
-    operation: 'listDcJobs',
-    summary: 'List the jobs inside datacenters.',
-    response: DcJobPage,
-    query: { ...GROUP_QUERY, ...LIST, job: JOB_ID.optional().describe('Only those of this job.') },
-    consistency: 'local',
-    reply: ({ group, query: asked }) =>
-      list(asked, (page) =>
-        listDcJobs(group.machine.tables, now(group), { ...page, job_id: asked.job }),
-      ),
-  }),
+  LIST_DC_JOBS,
   query({
     path: '/v1/jobs/{job_id}/datacenters/{dc_id}',
     operation: 'getDcJob',

@@ -1,24 +1,13 @@
 /** HTTP endpoints for jobs across datacenters and for their managers. */
-import { z } from 'zod';
 import {
   dcManager,
   DcManager,
   Job,
   jobView,
-  listDcManagers,
-  listGates,
-  listJobs,
   listWorkflowResults,
 } from '../../projections/jobs/job-queries.ts';
-import { JOB_STATUSES } from '../../projections/jobs/job-states.ts';
 import { listDatacenters } from '../../projections/nodes/datacenters.ts';
-import {
-  Datacenters,
-  DcManagerPage,
-  GatePage,
-  JobPage,
-  WorkflowDcResultPage,
-} from '../responses/jobs.ts';
+import { Datacenters, WorkflowDcResultPage } from '../responses/jobs.ts';
 import { type Endpoint, type Method, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
@@ -27,25 +16,13 @@ import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 import { DC_ID, JOB_ID } from '../../projections/jobs/job-table.ts';
+import { LIST_DC_MANAGERS, LIST_GATES, LIST_JOBS } from './job-lists.ts';
 
 const JOB = { job_id: JOB_ID };
 const DC_JOB_PARAMS = { ...JOB, dc_id: DC_ID };
 
 const READS: readonly Endpoint[] = [
-  query({
-    path: '/v1/jobs',
-    operation: 'listJobs',
-    summary: 'List the jobs across datacenters.',
-    response: JobPage,
-    query: {
-      ...GROUP_QUERY,
-      ...LIST,
-      status: z.enum(JOB_STATUSES).optional().describe('Only jobs in this status.'),
-    },
-    consistency: 'local',
-    reply: ({ group, query: asked }) =>
-      list(asked, (page) => listJobs(group.machine.tables, { ...page, status: asked.status })),
-  }),
+  LIST_JOBS,
   query({
     path: '/v1/jobs/{job_id}',
     operation: 'getJob',
@@ -60,16 +37,7 @@ const READS: readonly Endpoint[] = [
       return resourceOr404(`job ${params.job_id}`, view, incoming);
     },
   }),
-  query({
-    path: '/v1/dc-managers',
-    operation: 'listDcManagers',
-    summary: 'List the managers of jobs in each datacenter (the DC-manager map).',
-    response: DcManagerPage,
-    query: { ...GROUP_QUERY, ...LIST, job: JOB_ID.optional().describe('Only those of this job.') },
-    consistency: 'local',
-    reply: ({ group, query: asked }) =>
-      list(asked, (page) => listDcManagers(group.machine.tables, { ...page, job_id: asked.job })),
-  }),
+  LIST_DC_MANAGERS,
   query({
     path: '/v1/jobs/{job_id}/dc-managers/{dc_id}',
     operation: 'getDcManager',
@@ -95,16 +63,7 @@ const READS: readonly Endpoint[] = [
     reply: ({ group, params, query: asked }) =>
       list(asked, (page) => listWorkflowResults(group.machine.tables, { ...page, ...params })),
   }),
-  query({
-    path: '/v1/gates',
-    operation: 'listGates',
-    summary: 'List the gates that coordinate jobs.',
-    response: GatePage,
-    query: { ...GROUP_QUERY, ...LIST },
-    consistency: 'local',
-    reply: ({ group, query: asked }) =>
-      list(asked, (page) => listGates(group.machine.tables, page)),
-  }),
+  LIST_GATES,
   query({
     path: '/v1/datacenters',
     operation: 'listDatacenters',

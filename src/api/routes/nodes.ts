@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import { COUNT, NODE_ID } from '../../projections/state-machine/fields.ts';
 import type { ReadonlyTables } from '../../projections/state-machine/projection.ts';
-import { WORK } from '../../projections/work-queue/items/work-table.ts';
-import type { Page, PageRequest } from '../../projections/tables/page.ts';
+import { isGranted, WORK, type WorkRow } from '../../projections/work-queue/items/work-table.ts';
+import type { PageRequest } from '../../projections/tables/page.ts';
 import { listNodes, type NodeView, nodeView } from '../../projections/nodes/node-queries.ts';
 import { NODES as NODE_TABLE } from '../../projections/nodes/node-table.ts';
 import { type Load, LOAD, loadScore } from '../../protocols/fleet/report.ts';
@@ -11,6 +11,8 @@ import { pageOf } from '../responses/parts.ts';
 import type { Endpoint } from '../endpoint/endpoint.ts';
 import { HEARTBEAT } from './heartbeat.ts';
 import { list, LIST } from '../endpoint/list.ts';
+import { fits, type ListRows, watchable } from '../endpoint/list-query.ts';
+import { dependsOn, rowsOf } from '../endpoint/list-source.ts';
 import { HISTORY_QUERY, NodeHistory, nodeHistory } from './node-history.ts';
 import { fetchingQuery, longQuery, query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
@@ -51,41 +53,61 @@ function loadFields(load: Load | null, node: NodeView): Pick<ListedNode, 'load' 
   return { load, load_score: Math.round(10 * loadScore(load, node)) / 10 };
 }
 
-function withLoads(
-  loads: ReadonlyMap<string, Load | null>,
-  tables: ReadonlyTables,
-  page: Page<NodeView>,
-): Page<ListedNode> {
-  const rows = page.rows.map((row) => ({
-    ...row,
-    ...loadFields(loads.get(row.node_id) ?? null, row),
-    held: [...tables.of(WORK).select('by_holder', [row.node_id])].length,
-  }));
-  return { ...page, rows };
+function listed(tables: ReadonlyTables, node: NodeView, load: Load | null): ListedNode {
+  const held = [...tables.of(WORK).select('by_holder', [node.node_id])].length;
+  return { ...node, ...loadFields(load, node), held };
 }
 
+function holderOf(row: WorkRow): string | undefined {
+  return isGranted(row) ? row.claimed_by : undefined;
+}
+
+const FILTERS = { state: FleetNode.shape.state.optional().describe('Only nodes in this state.') };
+
+/** The nodes without their load, which is not in the log. */
+const ROWS: ListRows<typeof FILTERS, NodeView, ListedNode> = {
+  filters: FILTERS,
+  page: ({ tables }, { state }, request) => {
+    const { rows, next } = listNodes(tables, { ...request, state });
+    return { rows: rows.map((node) => listed(tables, node, null)), next };
+  },
+  matcher: (filter) => (node) => fits(node.state, filter.state),
+  key: (node) => node.node_id,
+  source: {
+    dependencies: [
+      rowsOf(NODE_TABLE),
+      dependsOn(WORK, (row) => [holderOf(row) ?? []].flat(), holderOf),
+    ],
+    row: ({ tables }, node_id) => nodeView(tables, node_id),
+    view: ({ tables }, node) => listed(tables, node, null),
+  },
+};
+
+const LIST_NODES = fetchingQuery({
+  path: '/v1/nodes',
+  operation: 'listNodes',
+  summary: 'List the nodes of the fleet.',
+  response: pageOf(ListedNode).meta({ id: 'FleetNodePage', description: 'A page of nodes.' }),
+  query: { ...LIST, ...FILTERS },
+  consistency: 'local',
+  reply: async ({ serving, group, query: { state, ...asked } }) => {
+    const read = (page: PageRequest) => listNodes(group.machine.tables, { ...page, state });
+    const names = read({ limit: asked.limit, after: asked.cursor }).rows.map((row) => row.node_id);
+    const { peers, fleet } = serving.node;
+    const found = (await peers?.loadsOf(names)) ?? names.map((name) => fleet.loadOf(name));
+    const loads = new Map(names.map((name, place) => [name, found[place] ?? null]));
+    const withLoad = (node: NodeView): ListedNode =>
+      listed(group.machine.tables, node, loads.get(node.node_id) ?? null);
+    return () =>
+      list(asked, (page) => {
+        const { rows, next } = read(page);
+        return { rows: rows.map(withLoad), next };
+      });
+  },
+});
+
 export const NODES: readonly Endpoint[] = [
-  fetchingQuery({
-    path: '/v1/nodes',
-    operation: 'listNodes',
-    summary: 'List the nodes of the fleet.',
-    response: pageOf(ListedNode).meta({ id: 'FleetNodePage', description: 'A page of nodes.' }),
-    query: {
-      ...LIST,
-      state: FleetNode.shape.state.optional().describe('Only nodes in this state.'),
-    },
-    consistency: 'local',
-    reply: async ({ serving, group, query: { state, ...asked } }) => {
-      const read = (page: PageRequest) => listNodes(group.machine.tables, { ...page, state });
-      const names = read({ limit: asked.limit, after: asked.cursor }).rows.map(
-        (row) => row.node_id,
-      );
-      const { peers, fleet } = serving.node;
-      const found = (await peers?.loadsOf(names)) ?? names.map((name) => fleet.loadOf(name));
-      const loads = new Map(names.map((name, place) => [name, found[place] ?? null]));
-      return () => list(asked, (page) => withLoads(loads, group.machine.tables, read(page)));
-    },
-  }),
+  watchable(LIST_NODES, ROWS),
   query({
     path: '/v1/nodes/{node_id}',
     operation: 'getNode',

@@ -3,21 +3,36 @@ import { QueuePage, WorkPurged } from '../responses/work.ts';
 import { listQueues, Queue, queueView } from '../../projections/work-queue/queries.ts';
 import { type Endpoint, ok } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
-import { list, LIST } from '../endpoint/list.ts';
+import { listQuery } from '../endpoint/list-query.ts';
+import { dependsOn, rowsOf, viewSource } from '../endpoint/list-source.ts';
 import { notFound, query } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 import { QUEUE_NAME } from '../../projections/work-queue/items/work-item.ts';
+import { QUEUES as QUEUE_TABLE } from '../../projections/work-queue/items/queues.ts';
+import { queueStatusLabel, WORK } from '../../projections/work-queue/items/work-table.ts';
+
+const QUEUE_ROWS = viewSource(
+  [
+    rowsOf(QUEUE_TABLE),
+    dependsOn(
+      WORK,
+      ({ queue }) => [queue],
+      ({ queue, status }) => queueStatusLabel(queue, status),
+    ),
+  ],
+  ({ tables }, queue) => queueView(tables, queue),
+);
 
 const ENDPOINTS: readonly Endpoint[] = [
-  query({
+  listQuery({
     path: '/v1/queues',
     operation: 'listQueues',
     summary: 'List the queues with their limits and contents.',
     response: QueuePage,
-    query: LIST,
-    consistency: 'local',
-    reply: ({ group, query: asked }) =>
-      list(asked, (page) => listQueues(group.machine.tables, page)),
+    filters: {},
+    page: ({ tables }, _filter, request) => listQueues(tables, request),
+    key: (view) => view.queue,
+    source: QUEUE_ROWS,
   }),
   query({
     path: '/v1/queues/{queue}',

@@ -9,11 +9,30 @@ import {
   listDependencies,
   WorkDependency,
 } from '../../projections/work-queue/items/dependency-results.ts';
-import { findWork, listWork } from '../../projections/work-queue/queries.ts';
-import { WORK_ORDERS } from '../../projections/work-queue/items/work-search.ts';
-import { WORK } from '../../projections/work-queue/items/work-table.ts';
+import {
+  findWork,
+  listWork,
+  type WorkView,
+  workView,
+} from '../../projections/work-queue/queries.ts';
+import {
+  matchesSearch,
+  WORK_ORDERS,
+  type WorkSearch,
+} from '../../projections/work-queue/items/work-search.ts';
+import { holderAt, WORK, type WorkRow } from '../../projections/work-queue/items/work-table.ts';
+import { RESERVATIONS } from '../../projections/work-queue/scheduling/reservation-table.ts';
+import { grantExpiresAt } from '../../projections/state-machine/grants.ts';
 import { list, LIST } from '../endpoint/list.ts';
-import { notFound, now, query } from '../endpoint/query.ts';
+import { fits, listQuery } from '../endpoint/list-query.ts';
+import {
+  agesBy,
+  dependsOnRules,
+  type ListSource,
+  rowsOf,
+  tableSource,
+} from '../endpoint/list-source.ts';
+import { notFound, query } from '../endpoint/query.ts';
 import { pageOf } from '../responses/parts.ts';
 import { WorkPage } from '../responses/work.ts';
 import { withProgress } from '../state/live-work.ts';
@@ -56,14 +75,23 @@ export const WORK_FILTERS = {
     .describe('Only items whose error contains exactly this text.'),
 };
 
-export const LIST_WORK = query({
+const ITEMS: ListSource<WorkRow> = {
+  ...tableSource(WORK),
+  dependencies: [rowsOf(WORK), rowsOf(RESERVATIONS), dependsOnRules(WORK)],
+  aged: agesBy(WORK, 'by_deadline', (row, moment) => {
+    const holder = holderAt(row, moment);
+    return holder && grantExpiresAt(holder, moment);
+  }),
+  view: ({ tables, moment }, row) => workView(tables, moment, row.work_id) as WorkView,
+};
+
+export const LIST_WORK = listQuery({
   path: '/v1/work',
   operation: 'listWork',
   machines: OWN_ITEMS,
   summary: 'List items of work. A page may be short or empty; the last one has no cursor.',
   response: WorkPage,
-  query: {
-    ...LIST,
+  filters: {
     ...WORK_FILTERS,
     order: z
       .enum(WORK_ORDERS)
@@ -73,19 +101,22 @@ export const LIST_WORK = query({
       'Only the item with this id. Finds `stats`, too, which is a path of its own.',
     ),
   },
-  consistency: 'local',
-  reply: ({ serving, group, query: { status, work_id, ...asked } }) => {
-    const { tables } = group.machine;
-    const search = { ...asked, statuses: status };
-    return list(asked, (page) => {
-      const { rows, next } =
-        work_id === undefined
-          ? listWork(tables, now(group), { ...search, ...page })
-          : findWork(tables, now(group), work_id, search);
-      return { rows: rows.map((view) => withProgress(serving, view)), next };
-    });
+  page: ({ tables, moment }, filter, request) =>
+    filter.work_id === undefined
+      ? listWork(tables, moment, { ...searchOf(filter), ...request })
+      : findWork(tables, moment, filter.work_id, searchOf(filter)),
+  matcher: (filter) => {
+    const search = searchOf(filter);
+    return (row) => fits(row.work_id, filter.work_id) && matchesSearch(row, search);
   },
+  key: (view) => view.work_id,
+  source: ITEMS,
+  withLiveFields: withProgress,
 });
+
+function searchOf(filter: WorkSearch & { readonly status?: WorkSearch['statuses'] }): WorkSearch {
+  return { ...filter, statuses: filter.status };
+}
 
 export const LIST_DEPENDENCIES = query({
   path: '/v1/work/{work_id}/dependencies',

@@ -109,6 +109,7 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
     applied: serving.applied,
     contacts,
     access,
+    endpoints: ENDPOINTS,
     readsOf: createAuthorizedReads(ENDPOINTS, serving),
     callsOf: createCallRouter(ENDPOINTS, serving),
   });

@@ -33,6 +33,8 @@ import {
   type ViewResult,
   type ViewStep,
 } from '../past/view-port.ts';
+import { foldChanges } from '../watch/fold-changes.ts';
+import { ListPaths } from '../watch/list-paths.ts';
 
 /** How far the view can step back without a snapshot. */
 export const REWIND_LIMITS: UndoLimits = { entries: 50_000, bytes: 64 * 1024 * 1024 };
@@ -42,6 +44,7 @@ const COUNTS_BYTES = 4096;
 
 export class ViewHost implements ViewCalls {
   readonly #endpoints: ReadonlyMap<string, Endpoint>;
+  readonly #lists: ListPaths;
   readonly #limits: UndoLimits;
   #view: PastView;
   #restorer: SnapshotRestorer | undefined;
@@ -54,6 +57,7 @@ export class ViewHost implements ViewCalls {
   constructor(endpoints: readonly Endpoint[], limits = REWIND_LIMITS) {
     const reads = endpoints.filter(({ method }) => method === 'GET');
     this.#endpoints = new Map(reads.map((endpoint) => [endpoint.path, endpoint]));
+    this.#lists = new ListPaths(endpoints);
     this.#limits = limits;
     this.#view = new PastView([], limits);
   }
@@ -88,6 +92,15 @@ export class ViewHost implements ViewCalls {
     for (const { frame, outcome } of unpackEntries(entries))
       this.#view.fold(decodeEntry(frame), outcome, target);
     return this.#position;
+  }
+
+  foldChanges({
+    entries,
+    lists,
+  }: Parameters<ViewCalls['foldChanges']>[0]): ViewResult<'foldChanges'> {
+    const opened = lists.map((request) => this.#lists.open(request));
+    const folded = foldChanges(this.#view, unpackEntries(entries), opened);
+    return { ...folded, position: this.#position };
   }
 
   rewind(index: number): ViewPosition {

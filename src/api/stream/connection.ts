@@ -18,6 +18,7 @@ import type { Caller } from '../access/roles.ts';
 import type { CallHandler } from '../endpoint/call-router.ts';
 import type { ReadHandler } from '../endpoint/query-router.ts';
 import { type Contact, CUT_OFF } from '../state/group-contact.ts';
+import type { WatchClient } from '../watch/watch.ts';
 import { type Divergence, findDivergence } from '../wire/history.ts';
 import { adviseFor } from '../wire/lost-majority.ts';
 import { validationProblem, problem, type Problem } from '../wire/problem.ts';
@@ -62,6 +63,8 @@ interface ConnectionOptions extends Pick<
   readonly after: number | 'none';
   /** The history that `after` belongs to, if the client sent one. */
   readonly history: string | undefined;
+  /** Creates the watch that takes the place of the subscription, if the client asked for one. */
+  readonly watch: ((client: WatchClient) => SubscriptionHandle) | undefined;
   readonly answers: ResponseDetail;
   readonly group: Group;
   readonly contact: Contact;
@@ -127,12 +130,17 @@ export class Connection {
   }
 
   start(): void {
-    const { group, after, history, contact } = this.#options;
+    const { after, contact } = this.#options;
     if (after !== 'none') this.#unwatch = contact.onCutOff(() => this.#cutOff());
-    const obstacle =
-      after === 'none' ? undefined : findDivergence(group, { index: after, history });
+    // A watch starts over by itself if its cursor has diverged.
+    const obstacle = after === 'none' ? undefined : this.#divergenceAt(after);
     if (obstacle === undefined) this.#subscription.start();
     else this.#diverged(obstacle);
+  }
+
+  #divergenceAt(index: number): Divergence | undefined {
+    const { group, history, watch } = this.#options;
+    return watch === undefined ? findDivergence(group, { index, history }) : undefined;
   }
 
   /**
@@ -180,6 +188,12 @@ export class Connection {
   #createSubscription({ after, ...options }: ConnectionOptions): SubscriptionHandle {
     if (after === 'none') return new NullSubscription(options.group);
     const outlet = this.#outlet;
+    if (options.watch !== undefined)
+      return options.watch({
+        outlet,
+        onRefused: (found) => this.#fail(found, CLOSE.badFrame),
+        onError: (error) => this.#ended({ kind: 'failed', error }),
+      });
     return new Subscription({ ...options, after, outlet, onEnd: (end) => this.#ended(end) });
   }
 

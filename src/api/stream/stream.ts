@@ -7,6 +7,8 @@
  *  ▶ propose | get | call … ◀ proposed | got | answered | refused
  * ```
  *
+ * With `watch=`, it carries the rows of lists instead of entries (`../watch`).
+ *
  * With `after=none`, the stream carries only responses. An invalid query is rejected over HTTP before the upgrade, as
  * is a cursor that this node cannot reach in time (`cursor-wait.ts`). A node that is cut off from the group's quorum
  * accepts no subscribers.
@@ -36,6 +38,10 @@ import { unknownGroup } from '../endpoint/query.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import { ENTRY_QUERY, wantsWholeEntries } from '../endpoint/entry-query.ts';
 import { FRAME_BYTES_MAX } from '../../base/json.ts';
+import type { Endpoint } from '../endpoint/endpoint.ts';
+import type { WatchRequest } from '../watch/list-paths.ts';
+import type { Watch, WatchClient } from '../watch/watch.ts';
+import { WATCH_PARAMETER, Watches } from '../watch/watches.ts';
 import { catchUpToCursor } from './cursor-wait.ts';
 import { createFilter, type Filter } from './filter.ts';
 import { CLOSE, Connection } from './connection.ts';
@@ -67,6 +73,7 @@ export const STREAM_QUERY = z.strictObject({
     'The history that `after` is of, as the first message says it. The header `Quorate-History` says the same.',
   ),
   ...ENTRY_QUERY,
+  watch: WATCH_PARAMETER,
   answers: z
     .enum(['full', 'brief'])
     .default('full')
@@ -121,6 +128,7 @@ interface StreamsOptions {
   readonly applied: (group: Group) => AppliedIndexWaiter;
   readonly contacts: ContactMonitor;
   readonly access: Access;
+  readonly endpoints: readonly Endpoint[];
   readonly readsOf: ReadHandlerFactory;
   readonly callsOf: (caller: Caller) => CallHandler;
 }
@@ -137,10 +145,13 @@ export class Streams {
   readonly #slices: TimeSlicer;
   readonly #connections = new Set<Connection>();
   readonly #hubs = new WeakMap<Group, Hub>();
+  readonly #watches: Watches;
+  readonly #watchRequests = new WeakMap<FastifyRequest, WatchRequest>();
   #opened = 0;
   #cancelBeat: () => void = () => undefined;
 
-  constructor({ node, metrics, log, applied, contacts, access, readsOf, callsOf }: StreamsOptions) {
+  constructor(options: StreamsOptions) {
+    const { node, metrics, log, applied, contacts, access, readsOf, callsOf } = options;
     this.#node = node;
     this.#metrics = metrics;
     this.#log = log;
@@ -150,6 +161,11 @@ export class Streams {
     this.#readsOf = readsOf;
     this.#callsOf = callsOf;
     this.#slices = new TimeSlicer(node.clock);
+    this.#watches = new Watches(node, options.endpoints, {
+      slices: this.#slices,
+      liveSlices: new TimeSlicer(node.clock),
+      onFault: (error) => log.error({ err: error }, 'watch_failed'),
+    });
   }
 
   get open(): number {
@@ -176,16 +192,40 @@ export class Streams {
         url: STREAM_PATH,
         config: { role: STREAM_ROLE, admitsMachines: true },
         preValidation: async (request, reply) => {
-          const found = (await this.#refusal(request)) ?? (await this.#waitForCursor(request));
+          const found =
+            this.#admitWatch(request) ??
+            (await this.#refusal(request)) ??
+            (await this.#waitForCursor(request));
           return found === undefined ? undefined : refuse(found, reply);
         },
         handler: (_request, reply) => refuse(NOT_AN_UPGRADE, reply),
         wsHandler: (socket, request) => {
-          this.#connect(socket, streamQueryOf(request), request.caller);
+          this.#connect(socket, request);
         },
       });
       done();
     });
+  }
+
+  /** Replaces `watch` in the query by the group of its lists, so that the other checks apply to a watch too. */
+  #admitWatch(request: FastifyRequest): Problem | undefined {
+    const { watch, ...others } = request.query as Readonly<Record<string, unknown>>;
+    if (watch === undefined) return undefined;
+    const admitted = this.#watches.admit({ watch, ...others }, request.caller);
+    if ('problem' in admitted) return admitted.problem;
+    this.#watchRequests.set(request, admitted);
+    request.query = { ...others, group: admitted.group };
+    return undefined;
+  }
+
+  #watchFor(request: FastifyRequest, group: Group): ((client: WatchClient) => Watch) | undefined {
+    const asked = this.#watchRequests.get(request);
+    if (asked === undefined) return undefined;
+    const query = streamQueryOf(request);
+    const after = asked.wantsFirstRows ? undefined : (startIn(group, query) as number);
+    const { history } = query;
+    return (client) =>
+      this.#watches.create({ ...client, group, lists: asked.lists, after, history });
   }
 
   async #refusal(request: FastifyRequest): Promise<Problem | undefined> {
@@ -233,7 +273,8 @@ export class Streams {
     return catchUpToCursor(here, { index: after, history });
   }
 
-  #connect(socket: WebSocket, asked: StreamQuery, caller: Caller): void {
+  #connect(socket: WebSocket, request: FastifyRequest): void {
+    const [asked, { caller }] = [streamQueryOf(request), request];
     const group = this.#node.group(asked.group);
     // The group may have been removed during the upgrade.
     if (group === undefined) return socket.close(CLOSE.stopping, 'the group is gone');
@@ -255,6 +296,7 @@ export class Streams {
       clock: this.#node.clock,
       after: startIn(group, asked),
       history: asked.history,
+      watch: this.#watchFor(request, group),
       answers: asked.answers,
       filter: filterFor(caller, group, asked),
       oldest: this.#node.log.bounds(group.id).first,

@@ -15,6 +15,7 @@ import { GENESIS_DIGEST, PAGE_ENTRIES } from '../../log/format/outcome-page.ts';
 import { StateMachine, type Position } from '../state-machine/state-machine.ts';
 import type { Projection } from '../state-machine/projection.ts';
 import { type ReplacedRow, undoBytesOf, type UndoLimits } from '../tables/undo-ring.ts';
+import type { EntryUndo } from './earlier-state.ts';
 import { AUDIT_OPTIONS } from './replay.ts';
 
 /** What reverts one entry. */
@@ -53,13 +54,14 @@ export class PastView {
    * Folds the next entry. An entry without a recorded outcome is decided again.
    * @param target the index that the view is heading for. Steps that would be dropped before it are not kept at all.
    */
-  fold(entry: Entry, outcome: Uint8Array | undefined, target: number): void {
+  fold(entry: Entry, outcome: Uint8Array | undefined, target: number): EntryUndo {
     const { machine } = this;
     const { position } = machine;
     const { changes } =
       outcome === undefined ? machine.apply(entry) : machine.applyRecorded(entry, outcome);
     if (target - entry.index >= this.#limits.entries) this.#forget();
     else this.#remember({ position, changes, bytes: STEP_BYTES + undoBytesOf(changes) });
+    return { index: entry.index, changes, previous: position };
   }
 
   /** Reverts the entries above `index`. */

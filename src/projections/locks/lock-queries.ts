@@ -12,7 +12,7 @@ import { LOCKS, type LockState, lockStateOf } from './lock-table.ts';
 const COLUMN = LOCKS.schema.shape;
 const SECONDS = z.int().min(0);
 /** The number of waiters that a page of locks names for each lock. */
-const LISTED_WAITERS_MAX = 10;
+export const LISTED_WAITERS_MAX = 10;
 
 const LINE = z.object({
   waiting: z
@@ -61,9 +61,10 @@ export function lockView(
   tables: ReadonlyTables,
   moment: QueryMoment,
   name: string,
+  waitersMax = Number.POSITIVE_INFINITY,
 ): Lock | undefined {
   const view = viewOf(lockStateOf(tables.of(LOCKS).get(name), moment), moment);
-  return view && withLine(tables, view, Number.POSITIVE_INFINITY);
+  return view && withLine(tables, view, waitersMax);
 }
 
 /** Lists held and delayed locks by name, optionally filtered by owner. A page may contain fewer than `limit` rows. */

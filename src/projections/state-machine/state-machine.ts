@@ -109,7 +109,7 @@ function declare<Rule>(rules: Map<string, Rule>, type: string, rule: Rule): void
 
 export class StateMachine {
   readonly projections: readonly Projection[];
-  #undo: UndoRing;
+  #undo: UndoRing<TermStart>;
   #tables: Tables;
   readonly #closing: readonly ClosedCheck[];
   readonly #commands = new Map<string, CommandRule>();
@@ -153,7 +153,7 @@ export class StateMachine {
     return this.#position;
   }
 
-  get undo(): UndoRing {
+  get undo(): UndoRing<TermStart> {
     return this.#undo;
   }
 
@@ -378,6 +378,7 @@ export class StateMachine {
 
   #commit(entry: Entry, moment: Moment, { outcome, outcomeBytes }: EncodedOutcome): AppliedEntry {
     const page = this.#chain.push(outcomeBytes);
+    const previous = this.#position;
     this.#position = {
       index: entry.index,
       term: entry.term,
@@ -390,7 +391,7 @@ export class StateMachine {
       faults: this.#position.faults + Number(isRuleFault(outcome)),
     };
     const bytes = this.#undo.keeps(entry.index) ? undoBytesOf(this.#undo.open) : 0;
-    const changes = this.#undo.commit(entry.index, bytes);
+    const changes = this.#undo.commit(entry.index, bytes, previous);
     this.#tables.advanceTo(entry.at);
     return { entry, outcome, outcomeBytes, changes, page };
   }

@@ -35,18 +35,38 @@ export function statsSteps(
   tables: ReadonlyTables,
   range: StatsRange,
 ): readonly StatsStep[] | undefined {
+  const windows = windowsIn(tables, range);
+  return windows && stepsOf(windows, range);
+}
+
+/** Returns the windows of a range, or undefined if there are more than `MERGED_MAX`. */
+export function windowsIn(
+  tables: ReadonlyTables,
+  range: StatsRange,
+): readonly StatsWindowRow[] | undefined {
   const rows: StatsWindowRow[] = [];
   for (const row of rowsIn(tables, range)) {
     if (rows.length === MERGED_MAX) return undefined;
     rows.push(row);
   }
-  return stepsOf(rows, range);
+  return rows;
+}
+
+/** Returns the start of the step that contains a time. */
+export function stepAt(at: number, { from, step_ms }: StatsRange): number {
+  return at - ((at - from) % step_ms);
+}
+
+/** Returns the start of the first step that has measurements. */
+export function firstStep(tables: ReadonlyTables, range: StatsRange): number | undefined {
+  const [first] = rowsIn(tables, range);
+  return first && stepAt(first.at, range);
 }
 
 function stepsOf(windows: readonly StatsWindowRow[], range: StatsRange): readonly StatsStep[] {
   const steps = new Map<number, StatsWindowRow[]>();
   for (const row of windows) {
-    const at = row.at - ((row.at - range.from) % range.step_ms);
+    const at = stepAt(row.at, range);
     const step = steps.get(at);
     if (step === undefined) steps.set(at, [row]);
     else step.push(row);
@@ -68,7 +88,11 @@ function* rowsIn(
   }
 }
 
-function mergeWindows(at: number, rows: readonly StatsWindowRow[], step_ms: number): StatsStep {
+export function mergeWindows(
+  at: number,
+  rows: readonly StatsWindowRow[],
+  step_ms: number,
+): StatsStep {
   const count = rows.reduce((total, row) => total + row.count, 0);
   const sum = rows.reduce((total, row) => total + row.sum, 0);
   const min = rows.reduce((least, row) => Math.min(least, row.min), Number.POSITIVE_INFINITY);

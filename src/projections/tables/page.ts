@@ -9,7 +9,7 @@ import {
   AFTER_NUMBER,
   compareKeys,
   type IndexKey,
-  OrderedIndex,
+  type OrderedIndex,
   type ReadonlyOrderedIndex,
 } from './ordered-index.ts';
 import { bytesAdded, bytesOf } from './row-bytes.ts';
@@ -43,6 +43,8 @@ export interface PageRequest {
   /** The cursor from the previous page, or undefined for the first page. */
   readonly after: IndexKey | undefined;
   readonly limit: number;
+  /** The most rows to examine. Default: EXAMINED_MAX. */
+  readonly examined?: number;
 }
 
 export interface Page<Row> {
@@ -54,9 +56,9 @@ export interface Page<Row> {
 export function pageOfRows<Row>(
   table: ReadonlyTable<Row>,
   selection: Selection<Row>,
-  { after, limit }: PageRequest,
+  { after, limit, examined = EXAMINED_MAX }: PageRequest,
 ): Page<Row> {
-  const filling = new PageBuilder(table, selection, Math.min(limit, PAGE_ROWS_MAX));
+  const filling = new PageBuilder(table, selection, Math.min(limit, PAGE_ROWS_MAX), examined);
   for (const spot of positionsAfter(table.index(selection.index), selection, after))
     if (!filling.take(spot)) return { rows: filling.rows, next: filling.last };
   return { rows: filling.rows, next: undefined };
@@ -77,9 +79,16 @@ class PageBuilder<Row> {
   readonly #limit: number;
   readonly #heavy: readonly string[];
   #bytes = 0;
-  #examined = 0;
+  /** The number of rows that may still be examined. */
+  #unexamined: number;
 
-  constructor(table: ReadonlyTable<Row>, selection: Selection<Row>, limit: number) {
+  constructor(
+    table: ReadonlyTable<Row>,
+    selection: Selection<Row>,
+    limit: number,
+    examined: number,
+  ) {
+    this.#unexamined = examined;
     this.#table = table;
     this.#filters = { ...NO_FILTERS, ...selection };
     this.#limit = limit;
@@ -88,8 +97,8 @@ class PageBuilder<Row> {
 
   /** Adds a row to the page, or skips it if it does not match. Returns false if the page is full. */
   take({ tuple, cursor }: ListPosition): boolean {
-    if (this.#examined === EXAMINED_MAX || !this.#keepIfMatching(tuple)) return false;
-    this.#examined += 1;
+    if (this.#unexamined === 0 || !this.#keepIfMatching(tuple)) return false;
+    this.#unexamined -= 1;
     this.last = cursor;
     return true;
   }
@@ -143,10 +152,10 @@ function upwards(index: ReadonlyOrderedIndex): Direction {
 }
 
 function downwards(index: ReadonlyOrderedIndex): Direction {
-  assert(index instanceof OrderedIndex, 'a rising index is read upwards');
+  assert('previous' in index, 'a rising index is read upwards');
   return {
     start: [AFTER_NUMBER],
-    step: (bound, prefix) => index.previous(bound, prefix),
+    step: (bound, prefix) => (index as OrderedIndex).previous(bound, prefix),
     compare: (one, other) => compareKeys(other, one),
   };
 }

@@ -25,10 +25,17 @@ export interface Change {
 /** A row as it was before an entry. */
 export type ReplacedRow = Omit<Change, 'after'>;
 
-/** The rows that one entry replaced, in the order of replacement. */
-export interface Changes {
+/** The log time of a state. Lists depend on it as they depend on rows, because leases end with it. */
+export interface LogTime<Term> {
+  readonly at: number;
+  readonly term_start: Term;
+}
+
+/** The rows that one entry replaced, in the order of replacement, and the log time before the entry. */
+export interface Changes<Term = unknown> {
   readonly index: number;
   readonly changes: readonly ReplacedRow[];
+  readonly previous: LogTime<Term>;
 }
 
 export interface UndoLimits {
@@ -39,7 +46,7 @@ export interface UndoLimits {
 export const UNDO_LIMITS: UndoLimits = { entries: 50_000, bytes: 8 * 1024 * 1024 };
 
 /** Bytes that an entry and a change occupy in the arrays of a Segment. */
-const ENTRY_BYTES = 24;
+const ENTRY_BYTES = 40;
 const CHANGE_BYTES = 24;
 /** Measured bytes of a row object, and of one column with the number or string that it refers to. */
 const ROW_BYTES = 24;
@@ -98,14 +105,16 @@ const SEGMENT_ENTRIES = 1024;
  * ```
  *  entries   index  17        18   19
  *            end     2         2    3        end offset of the entry's changes in the arrays below
- *            bytes 480       200  260
+ *            bytes 480       200  260        likewise for the log time
  *  changes   table  work queues    work      likewise for key and before
  * ```
  */
-class Segment {
+class Segment<Term> {
   readonly #indices: number[] = [];
   readonly #ends: number[] = [];
   readonly #bytes: number[] = [];
+  readonly #times: number[] = [];
+  readonly #terms: Term[] = [];
   readonly #tables: Table<unknown>[] = [];
   readonly #keys: string[] = [];
   readonly #befores: unknown[] = [];
@@ -124,7 +133,7 @@ class Segment {
     return this.#indices[this.#dropped];
   }
 
-  push(index: number, bytes: number, changes: readonly Change[]): void {
+  push(index: number, bytes: number, changes: readonly Change[], previous: LogTime<Term>): void {
     for (const { table, key, before } of changes) {
       this.#tables.push(table);
       this.#keys.push(key);
@@ -132,6 +141,8 @@ class Segment {
     }
     this.#indices.push(index);
     this.#bytes.push(bytes);
+    this.#times.push(previous.at);
+    this.#terms.push(previous.term_start);
     this.#ends.push(this.#keys.length);
   }
 
@@ -149,11 +160,12 @@ class Segment {
   }
 
   /** Yields the changes of the retained entries above `index`, newest first. */
-  *above(index: number): Generator<Changes> {
+  *above(index: number): Generator<Changes<Term>> {
     for (let entry = this.#indices.length - 1; entry >= this.#dropped; entry--) {
       const at = this.#indices[entry] as number;
       if (at <= index) return;
-      yield { index: at, changes: this.#changesOf(entry) };
+      const previous = { at: this.#times[entry] as number, term_start: this.#terms[entry] as Term };
+      yield { index: at, changes: this.#changesOf(entry), previous };
     }
   }
 
@@ -174,11 +186,11 @@ class Segment {
   }
 }
 
-export class UndoRing {
+export class UndoRing<Term = unknown> {
   readonly #limits: UndoLimits;
   /** The segments, oldest first. Only the newest segment can be empty. */
-  #stretches: Segment[] = [];
-  #newest = new Segment();
+  #stretches: Segment<Term>[] = [];
+  #newest = new Segment<Term>();
   #size = 0;
   #bytes = 0;
   #open: Change[] = [];
@@ -233,12 +245,12 @@ export class UndoRing {
   }
 
   /** Closes the open entry and returns its changes. */
-  commit(index: number, bytes: number): readonly Change[] {
+  commit(index: number, bytes: number, previous: LogTime<Term>): readonly Change[] {
     const changes = this.#open;
     this.#open = [];
     if (!this.keeps(index)) return changes;
     if (this.#newest.isFull) this.#begin();
-    this.#newest.push(index, bytes, changes);
+    this.#newest.push(index, bytes, changes, previous);
     this.#size += 1;
     this.#bytes += bytes;
     this.#trim();
@@ -246,7 +258,7 @@ export class UndoRing {
   }
 
   /** Yields the changes of the retained entries above `index`, newest first. */
-  *above(index: number): Generator<Changes> {
+  *above(index: number): Generator<Changes<Term>> {
     for (const stretch of this.#stretches.toReversed()) yield* stretch.above(index);
   }
 
@@ -269,7 +281,7 @@ export class UndoRing {
   }
 
   #drop(): void {
-    const oldest = this.#stretches[0] as Segment;
+    const oldest = this.#stretches[0] as Segment<Term>;
     this.#bytes -= oldest.drop();
     this.#size -= 1;
     if (oldest.size === 0 && oldest !== this.#newest) this.#stretches.shift();

@@ -130,8 +130,7 @@ export function findWork(
 ): Page<WorkView> {
   const rows = [tables.of(WORK).get(work_id) ?? []]
     .flat()
-    .filter((row) => matchesSearch(row, search))
-    .filter((row) => [undefined, holderAt(row, moment)?.claimed_by].includes(search.holder));
+    .filter((row) => matchesSearch(row, search));
   return { rows: rows.map((row) => withReservation(tables, viewOf(row, moment))), next: undefined };
 }
 

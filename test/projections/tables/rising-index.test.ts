@@ -85,7 +85,7 @@ function change(step: Step, place: number): void {
   if (step.kind === 'put') leases.put(step.row);
   if (step.kind === 'remove') leases.remove(step.id);
   if (step.kind === 'rollback') undo.rollback();
-  if (step.kind === 'commit') undo.commit(place, 0);
+  if (step.kind === 'commit') undo.commit(place, 0, { at: 0, term_start: 0 });
   if (step.kind === 'reached') for (const index of leases.rising) index.advanceTo(step.at);
 }
 

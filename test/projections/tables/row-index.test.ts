@@ -54,7 +54,7 @@ describe('an index of parts', () => {
           if (typeof what === 'string') boats.remove(what);
           else if (what === null) undo.rollback();
           else boats.put(what);
-          if (index % 5 === 0) undo.commit(index, 0);
+          if (index % 5 === 0) undo.commit(index, 0, { at: 0, term_start: 0 });
           for (const name of NAMES) expect(tuplesOf(name)).toEqual(tuplesOf(`${name}_mapped`));
           expect(boats.index('by_id').size).toBe(boats.size);
         }

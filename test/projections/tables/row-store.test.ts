@@ -62,12 +62,12 @@ test('a row that was kept as text is taken back by a rollback, and is in the und
   );
   const resting = { id: 'b', shelf: 'south', delivered: true };
   parcels.put(resting);
-  undo.commit(1, 0);
+  undo.commit(1, 0, { at: 0, term_start: 0 });
   parcels.put({ ...resting, shelf: 'west', delivered: false });
   undo.rollback();
   expect([...parcels.select('by_shelf', [])]).toEqual([resting]);
   parcels.remove('b');
-  const [change] = undo.commit(2, 0);
+  const [change] = undo.commit(2, 0, { at: 0, term_start: 0 });
   expect(change?.before).toBe('["south"]');
   expect(parcels.read('b', '["south"]')).toEqual(resting);
 });

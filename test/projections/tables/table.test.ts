@@ -91,7 +91,9 @@ test('every replacement is recorded with what it replaced', () => {
   parcels.put(parcel('a'));
   parcels.put(parcel('a', { weight: 2 }));
   parcels.remove('a');
-  const changes = undo.commit(1, 0).map(({ key, before, after }) => ({ key, before, after }));
+  const changes = undo
+    .commit(1, 0, { at: 0, term_start: 0 })
+    .map(({ key, before, after }) => ({ key, before, after }));
   expect(changes).toEqual([
     { key: 'a', before: undefined, after: parcel('a') },
     { key: 'a', before: parcel('a'), after: parcel('a', { weight: 2 }) },
@@ -102,7 +104,7 @@ test('every replacement is recorded with what it replaced', () => {
 test('rollback puts rows, indexes and counters back, last change first', () => {
   parcels.put(parcel('a', { tags: ['x'], shelf: 'top' }));
   parcels.put(parcel('b'));
-  undo.commit(1, 0);
+  undo.commit(1, 0, { at: 0, term_start: 0 });
   const before = everything();
   parcels.put(parcel('a', { tags: ['y'], weight: 500 }));
   parcels.put(parcel('c', { shelf: 'top' }));
@@ -123,7 +125,7 @@ describe('I11: a row that the definition cannot place', () => {
     '%s: nothing of it stays, and what was done before is taken back',
     (_, bad) => {
       parcels.put(parcel('a', { tags: ['x'], shelf: 'top' }));
-      undo.commit(1, 0);
+      undo.commit(1, 0, { at: 0, term_start: 0 });
       const before = everything();
       parcels.put(parcel('a', { tags: ['y'] }));
       expect(() => parcels.put({ ...parcel('a', { shelf: 'low' }), ...bad } as Parcel)).toThrow();

@@ -28,7 +28,7 @@ function begin(limits: ConstructorParameters<typeof UndoRing>[0]): void {
 /** An entry that shows its own index. */
 function entry(index: number, bytes = 10): void {
   lights.put({ id: 'only', colour: `colour ${index}` });
-  ring.commit(index, bytes);
+  ring.commit(index, bytes, { at: 0, term_start: 0 });
 }
 
 /** What the only light showed at an index, read back from the ring. */
@@ -48,7 +48,7 @@ test('the state at every index down to the floor can be had back', () => {
 
 test('an entry that changed nothing is kept too: the floor is about indices', () => {
   entry(1);
-  expect(ring.commit(2, 10)).toEqual([]);
+  expect(ring.commit(2, 10, { at: 0, term_start: 0 })).toEqual([]);
   expect([ring.size, ring.floor]).toEqual([2, 0]);
 });
 
@@ -121,7 +121,7 @@ test('rollback takes back the open entry only', () => {
   lights.put({ id: 'other', colour: 'wrong' });
   ring.rollback();
   expect([...lights.rows()]).toEqual([{ id: 'only', colour: 'colour 1' }]);
-  expect(ring.commit(2, 10)).toEqual([]);
+  expect(ring.commit(2, 10, { at: 0, term_start: 0 })).toEqual([]);
 });
 
 test('after clear nothing of the past is left', () => {

@@ -6,7 +6,7 @@
 import { AFTER_NUMBER, type IndexKey } from '../../tables/ordered-index.ts';
 import type { Selection } from '../../tables/page.ts';
 import type { ReadonlyTable } from '../../tables/table.ts';
-import { isUnstarted, type Status, STATUSES, type WorkRow } from './work-table.ts';
+import { isGranted, isUnstarted, type Status, STATUSES, type WorkRow } from './work-table.ts';
 
 /** `queue` orders by queue and then by arrival. The others order by arrival alone. */
 export const WORK_ORDERS = ['queue', 'oldest', 'newest'] as const;
@@ -35,7 +35,6 @@ export function hasStatus(row: WorkRow, statuses: readonly Status[]): boolean {
 
 const EQUAL = ['queue', 'claimed_by', 'work_type'] as const;
 
-/** Checks all filters except `holder`. */
 export function matchesSearch(row: WorkRow, search: WorkSearch): boolean {
   const { statuses = STATUSES } = search;
   return hasPrefix(row.work_id, search) && hasStatus(row, statuses) && hasFields(row, search);
@@ -43,7 +42,11 @@ export function matchesSearch(row: WorkRow, search: WorkSearch): boolean {
 
 function hasFields(row: WorkRow, search: WorkSearch): boolean {
   const isEqual = EQUAL.every((name) => search[name] === undefined || search[name] === row[name]);
-  return isEqual && hasError(row, search) && hasText(row, search);
+  return isEqual && hasHolder(row, search) && hasError(row, search) && hasText(row, search);
+}
+
+function hasHolder(row: WorkRow, { holder }: WorkSearch): boolean {
+  return holder === undefined || (isGranted(row) && row.claimed_by === holder);
 }
 
 function hasError(row: WorkRow, { error }: WorkSearch): boolean {
