@@ -91,8 +91,9 @@ function pathsIn({ watch }: Fields): readonly string[] {
 
 function groupOf({ group }: Fields, requests: readonly ListRequest[]): string {
   const named = requests.map(({ query }) => query['group'] ?? MAIN);
-  if (new Set([...named, group ?? named[0]]).size === 1) return named[0] as string;
-  throw invalid('contradiction', 'a stream follows one group; name the same group in each path');
+  const name = named[0] as string;
+  if (new Set([...named, group ?? name]).size === 1 && !name.includes('*')) return name;
+  throw invalid('contradiction', 'a watch follows one group; name the same group in each path');
 }
 
 /** Sorts the parameters, so that equal filters have equal requests. */
