@@ -4,10 +4,9 @@ import type { SwimConfig } from '../../config/membership.ts';
 import type { Log } from '../../log/log.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { BatchReport } from '../../log/write/usage.ts';
-import type { GroupRow } from '../../projections/groups/group-table.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { Checkpoints } from '../../protocols/checkpoints/checkpoints.ts';
-import type { HostingStatus } from '../../protocols/hosting/groups.ts';
+import type { Groups } from '../../protocols/hosting/groups.ts';
 import type { Fleet } from '../../protocols/fleet/fleet.ts';
 import type { Intake } from '../../protocols/membership/leader-intake.ts';
 import type { Gossip } from '../../protocols/swim/gossip.ts';
@@ -72,10 +71,10 @@ export interface Peering {
 }
 
 /** The groups that a node hosts, loaded or unloaded. */
-export interface Hosting {
-  rows(): readonly GroupRow[];
-  status(): HostingStatus;
-}
+export type Hosting = Pick<
+  Groups,
+  'rows' | 'status' | 'load' | 'appliedIn' | 'lifecycle' | 'advanced'
+>;
 
 /** The gossip state of a node. */
 export interface ServedSwim {

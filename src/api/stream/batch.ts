@@ -51,13 +51,16 @@ export class BatchBuilder {
   readonly #matches: DecodedMatcher | undefined;
   readonly #admits: DecodedMatcher;
   readonly #isWhole: boolean;
+  /** The text that replaces the opening brace of each entry, if entries get further members. */
+  readonly #opening: string | undefined;
   #texts: string[] = [];
   #bytes = 0;
   #covered = 0;
   #at = 0;
 
-  constructor({ matches, admits = () => true, isWhole = false }: Filter) {
-    this.#isWhole = isWhole;
+  constructor({ matches, admits = () => true, isWhole }: Filter, members?: object) {
+    this.#opening = members && `${JSON.stringify(members).slice(0, -1)},`;
+    this.#isWhole = isWhole === true;
     this.#admits = admits;
     this.#matches = matches;
   }
@@ -67,7 +70,7 @@ export class BatchBuilder {
    * entry.
    */
   tryAdd(item: Item): boolean {
-    if (this.#isFull || (this.#wants(item) && !this.#keep(item.json(this.#isWhole)))) return false;
+    if (this.#isFull || (this.#wants(item) && !this.#keep(this.#textOf(item)))) return false;
     this.#covered = item.entry.index;
     this.#at = item.entry.at;
     return true;
@@ -85,6 +88,11 @@ export class BatchBuilder {
 
   #wants(item: Item): boolean {
     return (this.#matches === undefined || this.#matches(item)) && this.#admits(item);
+  }
+
+  #textOf(item: Item): string {
+    const text = item.json(this.#isWhole);
+    return this.#opening === undefined ? text : this.#opening + text.slice(1);
   }
 
   #keep(text: string): boolean {

@@ -5,7 +5,7 @@
  *  open ─▶ draining: in-flight messages complete ─▶ closed
  *    │                                                ▲
  *    └────────────────────────────────────────────────┘
- *      bad frame 4400 · token revoked 4401 · no progress 4408 · compacted 4410 · cut off 4503 · closed by the client
+ *      bad frame 4400 · token revoked 4401 · group ended 4404 · no progress 4408 · compacted 4410 · cut off 4503 · …
  * ```
  *
  * While the client is not reading, the node stops reading from the client, so responses cannot accumulate.
@@ -18,11 +18,13 @@ import type { Caller } from '../access/roles.ts';
 import type { CallHandler } from '../endpoint/call-router.ts';
 import type { ReadHandler } from '../endpoint/query-router.ts';
 import { type Contact, CUT_OFF } from '../state/group-contact.ts';
-import type { WatchClient } from '../watch/watch.ts';
+import type { ServedNode } from '../state/served-node.ts';
 import { type Divergence, findDivergence } from '../wire/history.ts';
 import { adviseFor } from '../wire/lost-majority.ts';
 import { validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
+import { EndMonitor } from './end-monitor.ts';
+import type { JobsPosition } from './jobs/frames.ts';
 import { Liveness } from './liveness.ts';
 import {
   type RequestMessage,
@@ -37,13 +39,18 @@ import { Reads } from './reads.ts';
 import { Replies } from './replies.ts';
 import type { TimeSlicer } from './time-slicer.ts';
 import { Subscription, type SubscriptionEnd, type SubscriptionOptions } from './subscription.ts';
-import { type SubscriptionHandle, NullSubscription } from './null-subscription.ts';
+import {
+  type HandleFactory,
+  type SubscriptionHandle,
+  NullSubscription,
+} from './null-subscription.ts';
 
 /** The close codes that the server sends. Clients choose their next action by the code. */
 export const CLOSE = {
   internal: 1011,
   badFrame: 4400,
   tokenGone: 4401,
+  groupEnded: 4404,
   noProgress: 4408,
   newHistory: 4409,
   compacted: 4410,
@@ -51,6 +58,15 @@ export const CLOSE = {
   stopping: 4503,
   cutOff: 4503,
 } as const;
+
+/** The close codes for the problems with which a subscription can end. Any other is the client's mistake. */
+const CLOSE_BY_PROBLEM: Partial<Record<Problem['code'], number>> = {
+  compacted: CLOSE.compacted,
+  diverged: CLOSE.diverged,
+  'unknown-group': CLOSE.stopping,
+  'no-leader': CLOSE.cutOff,
+  behind: CLOSE.cutOff,
+};
 
 /** The timeout for a graceful close, after which the socket is terminated. */
 const CLOSE_MS_MAX = 1000;
@@ -63,8 +79,9 @@ interface ConnectionOptions extends Pick<
   readonly after: number | 'none';
   /** The history that `after` belongs to, if the client sent one. */
   readonly history: string | undefined;
-  /** Creates the watch that takes the place of the subscription, if the client asked for one. */
-  readonly watch: ((client: WatchClient) => SubscriptionHandle) | undefined;
+  /** Creates what takes the place of a subscription to the group's entries. It checks its own cursor. */
+  readonly createHandle: HandleFactory | undefined;
+  readonly node: Pick<ServedNode, 'main' | 'hosting'>;
   readonly answers: ResponseDetail;
   readonly group: Group;
   readonly contact: Contact;
@@ -91,6 +108,7 @@ export class Connection {
   readonly #outlet: FrameSender;
   readonly #liveness: Liveness;
   readonly #subscription: SubscriptionHandle;
+  readonly #groupEnd: EndMonitor;
   readonly #replies: Replies;
   readonly #proposals: Proposals;
   readonly #reads: Reads;
@@ -121,6 +139,11 @@ export class Connection {
     this.#reads = new Reads({ ...answering, untaken, closed: this.#closing.signal });
     this.#calls = new Calls(answering);
     this.#subscription = this.#createSubscription(options);
+    this.#groupEnd = new EndMonitor({
+      ...options,
+      isBehind: () => this.#subscription.isBehind === true,
+      onEnd: (reason) => this.#closeForGroupEnd(reason),
+    });
     this.#closed = new Promise((resolve) => {
       socket.once('close', () => resolve(this.#onClosed()));
     });
@@ -131,16 +154,17 @@ export class Connection {
 
   start(): void {
     const { after, contact } = this.#options;
-    if (after !== 'none') this.#unwatch = contact.onCutOff(() => this.#cutOff());
-    // A watch starts over by itself if its cursor has diverged.
-    const obstacle = after === 'none' ? undefined : this.#divergenceAt(after);
-    if (obstacle === undefined) this.#subscription.start();
-    else this.#diverged(obstacle);
+    if (after === 'none') return this.#subscription.start();
+    this.#unwatch = contact.onCutOff(() => this.#cutOff());
+    const obstacle = this.#divergenceAt(after);
+    if (obstacle !== undefined) return this.#diverged(obstacle);
+    this.#subscription.start();
+    this.#groupEnd.start();
   }
 
   #divergenceAt(index: number): Divergence | undefined {
-    const { group, history, watch } = this.#options;
-    return watch === undefined ? findDivergence(group, { index, history }) : undefined;
+    const { group, history, createHandle } = this.#options;
+    return createHandle === undefined ? findDivergence(group, { index, history }) : undefined;
   }
 
   /**
@@ -163,11 +187,19 @@ export class Connection {
   }
 
   #advance(): void {
-    if (!this.#options.isServed()) void this.shutDown();
+    if (this.#hasLostGroup) void this.shutDown();
     else if (this.#outlet.isStalled) this.#closeStalled(this.#outlet.stallTimeout);
     else if (this.#outlet.hasRoom) this.#subscription.progress();
     // Wake a replay that is blocked on its client, so that it releases its memory if other replays need it.
     else this.#subscription.pump();
+  }
+
+  /** A group that has ended is still served until the client has its last entry. */
+  get #hasLostGroup(): boolean {
+    const { after, isServed } = this.#options;
+    // A connection without a subscription can use a sealed group for as long as it is served.
+    if (after === 'none' && isServed()) return false;
+    return !this.#groupEnd.look() && !isServed();
   }
 
   /** Completes the in-flight messages, sends `goaway` and closes the connection within CLOSE_MS_MAX. */
@@ -188,10 +220,10 @@ export class Connection {
   #createSubscription({ after, ...options }: ConnectionOptions): SubscriptionHandle {
     if (after === 'none') return new NullSubscription(options.group);
     const outlet = this.#outlet;
-    if (options.watch !== undefined)
-      return options.watch({
+    if (options.createHandle !== undefined)
+      return options.createHandle({
         outlet,
-        onRefused: (found) => this.#fail(found, CLOSE.badFrame),
+        onRefused: (found) => this.#fail(found, CLOSE_BY_PROBLEM[found.code] ?? CLOSE.badFrame),
         onError: (error) => this.#ended({ kind: 'failed', error }),
       });
     return new Subscription({ ...options, after, outlet, onEnd: (end) => this.#ended(end) });
@@ -205,6 +237,7 @@ export class Connection {
   async #onClosed(): Promise<void> {
     this.#cancelCut();
     this.#unwatch();
+    this.#groupEnd.stop();
     this.#outlet.markClosed();
     this.#closing.abort();
     this.#calls.abandonAll();
@@ -239,7 +272,12 @@ export class Connection {
 
   #dispatch(message: Message): void {
     if (message.kind === 'abandon') this.#calls.abandon(message.ref);
+    else if (message.kind === 'resume') this.#resume(message.position);
     else if (this.#replies.begin(message.ref)) this.#begin(message);
+  }
+
+  #resume(position: JobsPosition): void {
+    if (this.#subscription.resume?.(position) !== true) this.#fail(NOT_RESUMING, CLOSE.badFrame);
   }
 
   #begin(message: RequestMessage): void {
@@ -251,11 +289,30 @@ export class Connection {
   }
 
   #diverged({ detail, ...particulars }: Divergence): void {
+    // A live group may have refused commands after its seal. Its sealed log ends before them.
+    const sealed = particulars.requested_history === undefined ? this.#groupEnd.sealed : undefined;
+    if (sealed !== undefined) return this.#fail(sealed, CLOSE.groupEnded);
     this.#outlet.sendMessage({ kind: 'diverged', id: 1, ...particulars });
     this.#socket.close(CLOSE.diverged, detail.slice(0, 100));
   }
 
+  /** A read fails when the log is removed under it. The client is then told that the group is gone. */
   #ended(end: SubscriptionEnd): void {
+    const { gone } = this.#groupEnd;
+    if (gone === undefined) this.#closeFor(end);
+    else this.#fail(gone, CLOSE.groupEnded);
+  }
+
+  #closeForGroupEnd(reason: Problem | undefined): void {
+    if (reason === undefined) {
+      this.#outlet.sendMessage({ kind: 'goaway', reason: 'group_closed' });
+      return this.#socket.close(CLOSE.stopping, 'the group was sealed; connect again for the rest');
+    }
+    this.#subscription.progress();
+    this.#fail(reason, CLOSE.groupEnded);
+  }
+
+  #closeFor(end: SubscriptionEnd): void {
     if (end.kind === 'compacted') {
       this.#outlet.sendMessage({ id: 1, ...end });
       this.#socket.close(CLOSE.compacted, `the oldest entry here is ${end.oldest}`);
@@ -293,7 +350,7 @@ export class Connection {
     this.#outlet.sendMessage({ kind: 'goaway', reason: 'no_progress', resume_after: covered });
     this.#socket.close(
       CLOSE.noProgress,
-      `the client read nothing for ${waited} ms; resume after ${covered}`,
+      `the client read nothing for ${waited} ms; resume after ${covered ?? 'your position'}`,
     );
     // The close frame is queued behind the unread data, so the client may never receive it.
     this.#scheduleTerminate();
@@ -304,6 +361,11 @@ const NOT_TEXT = {
   kind: 'bad',
   faults: [{ pointer: '', code: 'binary', detail: 'send text frames, not binary ones' }],
 } as const;
+
+const NOT_RESUMING = problem(
+  'validation-failed',
+  'resume is the first message of a stream with after=position; leave it out',
+);
 
 const TOKEN_GONE = problem(
   'unauthenticated',

@@ -33,13 +33,9 @@ export async function catchUpToCursor(
   here: CursorContext,
   cursor: Cursor,
 ): Promise<Problem | undefined> {
-  const { group, clock } = here;
+  const { group } = here;
   if (isKnown(group, cursor)) return undefined;
-  const point = await withTimeout(group.read(), {
-    clock,
-    within: WAIT_MS_MAX,
-    otherwise: UNANSWERED,
-  });
+  const point = await readPoint(here);
   if (point.kind === 'refused')
     return problem(
       point.code,
@@ -48,6 +44,16 @@ export async function catchUpToCursor(
   return cursor.index > point.index
     ? undefined
     : waitForIndex(here, targetIndexFor(cursor, point.index, group));
+}
+
+/** Waits until this node has applied all that is committed now. Returns whether it has. */
+export async function catchUpToLeader(here: CursorContext): Promise<boolean> {
+  const point = await readPoint(here);
+  return point.kind === 'at' && (await waitForIndex(here, point.index)) === undefined;
+}
+
+function readPoint({ group, clock }: CursorContext): Promise<Point> {
+  return withTimeout(group.read(), { clock, within: WAIT_MS_MAX, otherwise: UNANSWERED });
 }
 
 /** Returns the index to wait for. An unknown history can begin at any entry up to the newest one. */

@@ -7,6 +7,7 @@
  * {"kind":"get","ref":9,"path":"/v1/locks/a?consistency=local"}                  the same path as over HTTP
  * {"kind":"call","ref":10,"method":"POST","path":"/v1/work/claim","headers":{…},"body":"…"}
  * {"kind":"abandon","ref":10}                                                    the client stops waiting for this call
+ * {"kind":"resume","position":{…}}                                               with `group=job/*&after=position`
  * ```
  */
 import { z } from 'zod';
@@ -20,6 +21,7 @@ import {
 import { ANYTHING, memberOf, outlineOf } from '../validation/outline.ts';
 import { parse } from '../validation/parse.ts';
 import { CALL_METHODS } from '../endpoint/call-router.ts';
+import { RESUME } from './jobs/frames.ts';
 import { readJson } from '../../base/json.ts';
 
 const FRAME_MESSAGES_MAX = 1000;
@@ -77,13 +79,13 @@ const CALL = z.looseObject({
 
 const ABANDON = z.object({ kind: z.literal('abandon'), ref: REF });
 
-const MESSAGE = z.discriminatedUnion('kind', [MARKED, GET, CALL, ABANDON]);
+const MESSAGE = z.discriminatedUnion('kind', [MARKED, GET, CALL, ABANDON, RESUME]);
 
 export type Ref = z.output<typeof REF>;
 export type Propose = z.output<typeof PROPOSE>;
 export type Get = z.output<typeof GET>;
 export type Call = z.output<typeof CALL>;
-export type Message = Propose | Get | Call | z.output<typeof ABANDON>;
+export type Message = Propose | Get | Call | z.output<typeof ABANDON | typeof RESUME>;
 
 /** A message that gets a response. */
 export type RequestMessage = Propose | Get | Call;

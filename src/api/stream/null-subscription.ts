@@ -3,13 +3,30 @@
  * hub. It keeps the group loaded for further proposals.
  */
 import type { Group } from '../../protocols/group/group.ts';
+import type { Problem } from '../wire/problem.ts';
+import type { FrameSender } from './frame-sender.ts';
+import type { JobsPosition } from './jobs/frames.ts';
 import type { Subscription } from './subscription.ts';
 
-/** The interface that a connection uses for both real and no-op subscriptions. */
-export type SubscriptionHandle = Pick<
+/** The interface through which a connection drives every kind of subscription. */
+export interface SubscriptionHandle extends Pick<
   Subscription,
-  'covered' | 'start' | 'progress' | 'pump' | 'stop'
->;
+  'start' | 'progress' | 'pump' | 'stop'
+> {
+  /** The index after which the client should resume, if its position is one index. */
+  readonly covered: number | undefined;
+  /** Whether the client has yet to be sent something that the group has applied. */
+  readonly isBehind?: boolean;
+  /** Starts at the position of a `resume` message. Returns false if no such message is expected. */
+  resume?(position: JobsPosition): boolean;
+}
+
+/** Creates a subscription of another kind than the entries of one group. */
+export type HandleFactory = (client: {
+  readonly outlet: FrameSender;
+  readonly onRefused: (found: Problem) => void;
+  readonly onError: (error: unknown) => void;
+}) => SubscriptionHandle;
 
 export class NullSubscription implements SubscriptionHandle {
   readonly #group: Group;

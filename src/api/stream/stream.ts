@@ -8,6 +8,7 @@
  * ```
  *
  * With `watch=`, it carries the rows of lists instead of entries (`../watch`).
+ * With `group=job/*`, it follows all job groups (`jobs/`).
  *
  * With `after=none`, the stream carries only responses. An invalid query is rejected over HTTP before the upgrade, as
  * is a cursor that this node cannot reach in time (`cursor-wait.ts`). A node that is cut off from the group's quorum
@@ -42,10 +43,14 @@ import type { Endpoint } from '../endpoint/endpoint.ts';
 import type { WatchRequest } from '../watch/list-paths.ts';
 import type { Watch, WatchClient } from '../watch/watch.ts';
 import { WATCH_PARAMETER, Watches } from '../watch/watches.ts';
-import { catchUpToCursor } from './cursor-wait.ts';
+import { catchUpToCursor, catchUpToLeader } from './cursor-wait.ts';
 import { createFilter, type Filter } from './filter.ts';
 import { CLOSE, Connection } from './connection.ts';
 import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
+import { goneProblemByName } from './group-end.ts';
+import { checkStart, followAllJobs } from './jobs/admission.ts';
+import { ALL_JOBS } from './jobs/job-groups.ts';
+import type { HandleFactory } from './null-subscription.ts';
 import { machineFilter } from './machine-filter.ts';
 import { TimeSlicer } from './time-slicer.ts';
 
@@ -62,12 +67,14 @@ export const STREAM_PATH = '/v1/stream';
 export const STREAM_ROLE = 'reader';
 
 export const STREAM_QUERY = z.strictObject({
-  group: GROUP_NAME.default('main'),
+  group: GROUP_NAME.default('main').describe(
+    'The group to follow, such as `main` or `job/42`. `job/*` follows all job groups, also future ones.',
+  ),
   after: z
-    .union([z.enum(['head', 'none']), INDEX], 'send a whole number, head or none')
+    .union([z.enum(['head', 'none', 'position']), INDEX], 'send a whole number, head or none')
     .optional()
     .describe(
-      'Send the entries after this index; head: only new ones; none: no entries, for clients that only propose. The default is head, or 0 with `since`.',
+      'Send the entries after this index; head: only new ones; none: no entries, for clients that only propose; position: for `job/*`, the position in the first message. The default is head, or 0 with `since`.',
     ),
   history: HISTORY_ID.optional().describe(
     'The history that `after` is of, as the first message says it. The header `Quorate-History` says the same.',
@@ -106,7 +113,12 @@ function startOf({ after, since }: StreamQuery): NonNullable<StreamQuery['after'
 
 function startIn(group: Group, asked: StreamQuery): number | 'none' {
   const after = startOf(asked);
-  return after === 'head' ? group.machine.position.index : after;
+  return after === 'head' || after === 'position' ? group.machine.position.index : after;
+}
+
+/** Returns the name of the group that a connection belongs to. All job groups are followed through `main`. */
+function homeOf({ group }: StreamQuery): string {
+  return group === ALL_JOBS ? MAIN : group;
 }
 
 function filterFor({ node }: Caller, group: Group, asked: StreamQuery): Filter {
@@ -231,13 +243,27 @@ export class Streams {
   async #refusal(request: FastifyRequest): Promise<Problem | undefined> {
     const read = queryIn(request);
     if (read.kind === 'faults') return validationProblem(read.faults);
-    return checkGroup(request.caller, read.value) ?? this.#checkAvailable(read.value);
+    const asked = read.value;
+    return (
+      checkGroup(request.caller, asked) ??
+      checkStart(this.#node, { ...asked, after: startOf(asked) }) ??
+      this.#checkAvailable(asked)
+    );
   }
 
   async #checkAvailable(asked: StreamQuery): Promise<Problem | undefined> {
-    const group = await this.#node.wake(asked.group);
-    if (group === undefined) return unknownGroup(asked.group);
+    const group = await this.#node.wake(homeOf(asked));
+    if (group === undefined) return this.#explainMissing(asked.group);
     return this.#cutOff(group, asked) ?? this.#checkCapacity();
+  }
+
+  /** Clients do not retry a group that is gone, so `main` must be current: the name may be in use again. */
+  async #explainMissing(name: string): Promise<Problem> {
+    const { main, clock } = this.#node;
+    const isGone =
+      goneProblemByName(main, name) !== undefined &&
+      (await catchUpToLeader({ group: main, clock, applied: this.#applied(main) }));
+    return (isGone ? goneProblemByName(main, name) : undefined) ?? unknownGroup(name);
   }
 
   #cutOff(group: Group, { after }: StreamQuery): Problem | undefined {
@@ -275,17 +301,19 @@ export class Streams {
 
   #connect(socket: WebSocket, request: FastifyRequest): void {
     const [asked, { caller }] = [streamQueryOf(request), request];
-    const group = this.#node.group(asked.group);
+    const group = this.#node.group(homeOf(asked));
     // The group may have been removed during the upgrade.
     if (group === undefined) return socket.close(CLOSE.stopping, 'the group is gone');
     const { clients } = this.#node.main.memory;
     const bytes = this.#bytesOfNext(group);
     clients.take(bytes);
     socket.once('close', () => clients.release(bytes));
+    const filter = filterFor(caller, group, asked);
     const connection = new Connection(socket, {
+      node: this.#node,
       group,
       contact: this.#contacts.of(group),
-      isServed: () => this.#node.group(asked.group) === group,
+      isServed: () => this.#node.group(homeOf(asked)) === group,
       memory: this.#node.main.memory,
       hub: this.#hubOf(group),
       caller,
@@ -296,15 +324,26 @@ export class Streams {
       clock: this.#node.clock,
       after: startIn(group, asked),
       history: asked.history,
-      watch: this.#watchFor(request, group),
       answers: asked.answers,
-      filter: filterFor(caller, group, asked),
+      filter,
+      createHandle: this.#watchFor(request, group) ?? this.#jobsFor(asked, filter),
       oldest: this.#node.log.bounds(group.id).first,
       onCommitted: (milliseconds) => this.#metrics.observeCommit(milliseconds),
       onFault: (error) => this.#log.error({ err: error }, 'stream_failed'),
       onClose: (closed) => this.#forget(closed),
     });
     this.#admit(connection);
+  }
+
+  #jobsFor(asked: StreamQuery, filter: Filter): HandleFactory | undefined {
+    if (asked.group !== ALL_JOBS) return undefined;
+    const node = this.#node;
+    return followAllJobs({
+      node,
+      applied: this.#applied(node.main),
+      after: startOf(asked),
+      filter,
+    });
   }
 
   #admit(connection: Connection): void {

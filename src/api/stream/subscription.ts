@@ -93,6 +93,11 @@ export class Subscription {
     return this.#told;
   }
 
+  get isBehind(): boolean {
+    const { hub, filter, group } = this.#options;
+    return this.#state !== 'live' || hub.skip(this.#covered, filter) < group.machine.position.index;
+  }
+
   start(): void {
     const { hub, group, after, outlet, oldest, filter } = this.#options;
     this.#history = group.lineage.history;

@@ -12,6 +12,7 @@ import { type Command, decodeEntry } from '../../log/format/command.ts';
 import { COMMAND_BYTES_MAX } from '../../log/format/frame.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Members } from '../../log/format/members.ts';
+import { Emitter } from '../../base/emitter.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import { type AppliedEntry, StateMachine } from '../../projections/state-machine/state-machine.ts';
 import type { FinishedPage } from '../../projections/state-machine/outcome-chain.ts';
@@ -60,6 +61,8 @@ export class Group implements EngineSink {
   readonly lineage: Lineage;
   readonly snapshots: Snapshots;
   readonly memory: NodeMemory;
+  /** Emits after each applied batch or installed snapshot. Unlike `onApplied`, it does not keep the group loaded. */
+  readonly advanced = new Emitter<void>();
   readonly #options: GroupOptions;
   readonly #duties: Duties;
   readonly #snapshotLoop: Loop;
@@ -244,6 +247,7 @@ export class Group implements EngineSink {
     }
     this.memory.markChanged(this.id.incarnation, this.machine);
     this.#wakeLoops();
+    this.advanced.emit();
   }
 
   async install(index: number): Promise<Milliseconds> {
@@ -251,6 +255,7 @@ export class Group implements EngineSink {
     await this.snapshots.install(index, () => new StateMachine(this.#options));
     this.memory.markChanged(this.id.incarnation, this.machine);
     for (const leapt of this.#listeners.values()) leapt(index);
+    this.advanced.emit();
     return this.machine.position.at;
   }
 

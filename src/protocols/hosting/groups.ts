@@ -19,6 +19,7 @@
  * If loaded groups use much of the node's memory, idle groups are unloaded after one round. If they fill the memory,
  * only groups with waiting requests are opened.
  */
+import { Emitter } from '../../base/emitter.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { GroupId } from '../../log/format/group.ts';
 import type { Clock, Milliseconds } from '../../base/time.ts';
@@ -118,6 +119,10 @@ interface Hosted extends SharedGroup {
 const LOOK_MS: Milliseconds = 10;
 
 export class Groups {
+  /** Emits when an entry of `main` has changed the groups or the sealed logs. */
+  readonly lifecycle = new Emitter<void>();
+  /** Emits the incarnation of a live group that was loaded or has applied entries. */
+  readonly advanced = new Emitter<number>();
   readonly #options: GroupsOptions;
   readonly #times: HostingTimes;
   readonly #hosted = new Map<string, Hosted>();
@@ -208,6 +213,18 @@ export class Groups {
     return hosted && this.#ready(hosted);
   }
 
+  /** Returns a group to read its log. Unlike `group`, it waits for no leader, and it yields to requests. */
+  async load(id: GroupId): Promise<Group | undefined> {
+    if (this.#isKept(id)) return this.#sealed.group(keyOf(id));
+    return this.#hosted.get(keyOf(id))?.group.wake('patient');
+  }
+
+  /** Returns the last applied index of a live group without loading it, or undefined if that is not known. */
+  appliedIn(id: GroupId): number | undefined {
+    const applied = this.#hosted.get(keyOf(id))?.group.applied;
+    return applied === 0 ? undefined : applied;
+  }
+
   status(): HostingStatus {
     const counts = { awake: 0, asleep: 0, waking: 0, over: 0 };
     for (const { group } of this.#hosted.values()) counts[group.kind] += 1;
@@ -268,6 +285,7 @@ export class Groups {
   #note({ changes }: AppliedEntry): void {
     if (!changes.some(isOfGroups)) return;
     this.#seen = undefined;
+    this.lifecycle.emit();
     const changed = changes.filter(({ table }) => table.definition.name === GROUPS.name);
     if (changed.length === 0) return;
     for (const { key } of changed) this.#changed.add(key);
@@ -366,13 +384,20 @@ export class Groups {
       clock,
       exchange,
       openings: this.#openings,
-      open: () => open(id, row),
+      open: async () => this.#observe(await open(id, row)),
       onError,
     });
     const others = row.voters.filter((voter) => voter !== this.#options.nodeId);
     const following = new MainFollower(main, group, onError);
     this.#hosted.set(keyOf(id), { group, following, others, sealSeenAt: undefined });
     void group.wake('patient');
+  }
+
+  #observe(group: Group): Group {
+    const announce = (): void => this.advanced.emit(group.id.incarnation);
+    group.advanced.listen(announce);
+    announce();
+    return group;
   }
 
   #isAlive(id: GroupId): boolean {
