@@ -11,14 +11,18 @@ import { locks } from './locks/locks.ts';
 import type { FactDeclaration, FactOf } from './state-machine/facts.ts';
 import { histories } from './state-machine/histories.ts';
 import type { Projection, RuleContext } from './state-machine/projection.ts';
-import { withReactions } from './state-machine/reactions.ts';
+import { withEarlyReactions, withReactions } from './state-machine/reactions.ts';
 import { rules } from './state-machine/rules.ts';
 import { sessions } from './state-machine/sessions.ts';
 import { createNodesProjection } from './nodes/nodes.ts';
 import { stats } from './stats/stats.ts';
 import { RUN_REACTIONS } from './training/runs.ts';
 import { training } from './training/training.ts';
-import { WEBHOOK_REACTIONS, withLeaderEvents } from './webhooks/reactions.ts';
+import {
+  ITEM_WEBHOOK_REACTIONS,
+  NODE_WEBHOOK_REACTIONS,
+  withLeaderEvents,
+} from './webhooks/reactions.ts';
 import { webhooks } from './webhooks/webhooks.ts';
 import { bench } from './work-queue/holders/bench.ts';
 import { endClaimsOf } from './work-queue/duties.ts';
@@ -38,10 +42,10 @@ const MAIN = [
   locks,
   assignments,
   gpuPowers,
-  withReactions(workQueue, RUN_REACTIONS, WEBHOOK_REACTIONS),
+  withEarlyReactions(workQueue, RUN_REACTIONS, ITEM_WEBHOOK_REACTIONS),
   groups,
-  withReactions(createNodesProjection(reassignWorkOf), WEBHOOK_REACTIONS, FAILING_REACTIONS),
-  withReactions(bench, WEBHOOK_REACTIONS),
+  withReactions(createNodesProjection(reassignWorkOf), NODE_WEBHOOK_REACTIONS, FAILING_REACTIONS),
+  withReactions(bench, NODE_WEBHOOK_REACTIONS),
   jobsWithParts(noteJobInGroup),
   dcJobs,
   histories,

@@ -352,7 +352,15 @@ function encryptWebhook(
   prepared: Extract<PrepareResult, { readonly kind: 'prepared' }>,
   locate: Locate,
 ): PrepareResult {
-  const { id, url, events, format, secret, former_secret = '' } = prepared.data as NewWebhook;
+  const {
+    id,
+    url,
+    events,
+    queues,
+    format,
+    secret,
+    former_secret = '',
+  } = prepared.data as NewWebhook;
   const faults = Object.entries({
     url: validateUrl(allow, url),
     secret: validateSecret(secret, { isOptional: format === 'slack' }),
@@ -366,6 +374,7 @@ function encryptWebhook(
     id,
     url: new URL(url).origin,
     events,
+    ...(queues && { queues }),
     format,
     secret: keyring.encrypt(id, { url, secrets }),
   };

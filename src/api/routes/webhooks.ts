@@ -18,6 +18,7 @@ import { command } from '../endpoint/write.ts';
 
 const Webhook = WEBHOOK_TABLE.schema
   .omit({ sealed: true, queued: true, incarnation: true })
+  .partial({ queues: true })
   .extend({ backlog: COUNT.describe('Events that wait.') })
   .meta({ id: 'Webhook', description: 'A receiver of events, and how far it has got them.' });
 

@@ -59,6 +59,11 @@ function addPut(webhooks: Command, surroundings: CommandContext): void {
     .option('--events <types>', `some of ${EVENT_TYPES.join(', ')}; default: all`, (text) =>
       parseNames(text.toLowerCase()),
     )
+    .option(
+      '--queues <names>',
+      'send events about items only for these queues; default: all',
+      parseNames,
+    )
     .addOption(
       new Option('--format <format>', 'form of the body').choices(FORMATS).default('generic'),
     )
@@ -72,6 +77,7 @@ function addPut(webhooks: Command, surroundings: CommandContext): void {
       formatExamples(
         'quorate webhooks put alerts https://alerts.example/quorate --secret-file alerts.secret',
         'quorate webhooks put chat @slack.url --format slack --events node_offline,work_dead',
+        'quorate webhooks put team @team.url --format slack --events work_dead --queues train,eval',
       ),
     );
   setServiceAction(command, surroundings, put);
@@ -135,6 +141,7 @@ async function showOne(
     ['origin', data.origin],
     ['format', data.format],
     ['events', data.events.join(', ')],
+    ['queues', data.queues?.join(', ')],
     [
       'settled',
       `${formatNumber(data.delivered)} delivered, ${formatNumber(data.skipped)} skipped, ${formatNumber(data.dropped)} dropped`,
@@ -153,7 +160,7 @@ function formatBacklog({ backlog, cursor }: Webhook): string {
     : `${formatNumber(backlog)}, numbered ${cursor + 1} to ${cursor + backlog}`;
 }
 
-interface PutFlags extends WriteFlags, Pick<WebhookSetup, 'events' | 'format'> {
+interface PutFlags extends WriteFlags, Pick<WebhookSetup, 'events' | 'queues' | 'format'> {
   readonly secretFile?: string;
   readonly formerSecretFile?: string;
 }
@@ -164,10 +171,11 @@ async function put(
   id: string,
   receiver: string,
 ): Promise<Report> {
-  const { events, format, secretFile, formerSecretFile } = options;
+  const { events, queues, format, secretFile, formerSecretFile } = options;
   const setup = {
     url: receiver.startsWith('@') ? textIn(receiver.slice(1), 'the URL') : receiver,
     events,
+    queues,
     format,
     secret: secretFile && textIn(secretFile, '--secret-file'),
     former_secret: formerSecretFile && textIn(formerSecretFile, '--former-secret-file'),

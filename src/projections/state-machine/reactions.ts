@@ -4,7 +4,7 @@
 import type { Fact } from './outcome.ts';
 import type { Fold, FoldsOf, Projection } from './projection.ts';
 
-/** Reactions by fact type. A reaction is a fold that runs after the fact's own fold, both live and in every replay. */
+/** Reactions by fact type. A reaction is a fold that runs beside the fact's own fold, both live and in every replay. */
 export type Reactions = Readonly<Partial<Record<string, Fold>>>;
 
 export function reactions<Facts extends Fact>(some: Partial<FoldsOf<Facts>>): Reactions {
@@ -17,9 +17,20 @@ export function withReactions<Own extends Projection>(
   projection: Own,
   ...all: readonly Reactions[]
 ): Own {
-  const folds = Object.entries(projection.folds).map(
-    ([type, own]) =>
-      [type, all.flatMap((some) => some[type] ?? []).reduce(chainFolds, own)] as const,
+  return withFolds(projection, [projection.folds, ...all]);
+}
+
+/** Runs the reactions before the fact's own fold, so that they can read a row which that fold may remove. */
+export function withEarlyReactions<Own extends Projection>(
+  projection: Own,
+  ...all: readonly Reactions[]
+): Own {
+  return withFolds(projection, [...all, projection.folds]);
+}
+
+function withFolds<Own extends Projection>(projection: Own, inOrder: readonly Reactions[]): Own {
+  const folds = Object.keys(projection.folds).map(
+    (type) => [type, inOrder.flatMap((some) => some[type] ?? []).reduce(chainFolds)] as const,
   );
   return { ...projection, folds: Object.fromEntries(folds) };
 }

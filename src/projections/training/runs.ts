@@ -2,9 +2,10 @@
 import { z } from 'zod';
 import type { Moment, ReadonlyTables, WritableTables } from '../state-machine/projection.ts';
 import { reactions } from '../state-machine/reactions.ts';
-import { announce } from '../webhooks/outbox.ts';
+import { announce, announceItem } from '../webhooks/outbox.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
 import { TEXT } from '../work-queue/items/work-item.ts';
+import { workRow } from '../work-queue/items/work-table.ts';
 import {
   changeTraining,
   ELO_MAX,
@@ -42,12 +43,14 @@ function configOf(tables: ReadonlyTables, work_id: string): TrainingRow | undefi
   return row?.work_id === work_id ? row : undefined;
 }
 
+/** They read the row of the item, so they must run before the fact's own fold. */
 export const RUN_REACTIONS = reactions<WorkFacts>({
   work_claimed: (tables, { work_id, node_id }, moment) => {
     const row = configOf(tables, work_id);
     if (row === undefined) return;
-    announce(
+    announceItem(
       tables,
+      workRow(tables, work_id).queue,
       { type: 'training_started', data: { config: row.config, work_id, node_id } },
       moment,
     );
@@ -63,7 +66,13 @@ export const RUN_REACTIONS = reactions<WorkFacts>({
       completed_runs: row.completed_runs + 1,
       candidate: { model },
     });
-    announce(tables, { type: 'training_complete', data: { config, work_id, model, elo } }, moment);
+    const data = { config, work_id, model, elo };
+    announceItem(
+      tables,
+      workRow(tables, work_id).queue,
+      { type: 'training_complete', data },
+      moment,
+    );
     if (elo !== null) rateModel(tables, config, elo, moment);
   },
 });

@@ -23,7 +23,7 @@ import {
   type RuleContext,
 } from '../state-machine/projection.ts';
 import { bytesOf } from '../tables/row-bytes.ts';
-import { announce } from '../webhooks/outbox.ts';
+import { announceItem } from '../webhooks/outbox.ts';
 import { addWork } from '../work-queue/add-work.ts';
 import { NO_REQUIREMENTS, WORK_ITEM, type WorkItem } from '../work-queue/items/work-item.ts';
 import { COUNT, IDENTIFIER } from '../state-machine/fields.ts';
@@ -258,7 +258,8 @@ const folds: FoldsOf<Facts> = {
       triggered_at: moment.at,
       run_games: data.games,
     });
-    announce(tables, { type, data }, moment);
+    const [run] = (moment.data as z.output<typeof TRIGGER>).items;
+    announceItem(tables, (run as WorkItem).queue, { type, data }, moment);
   },
   training_resumed: (tables, { config }, { token }) =>
     changeTraining(tables, config, { stagnant_runs: 0, changed_index: token }),

@@ -2,8 +2,16 @@
 import { z } from 'zod';
 import { COUNT, IDENTIFIER, INDEX } from '../state-machine/fields.ts';
 
+/** From this rules version on, events about items name the queue, and a webhook can be limited to queues. */
+export const QUEUES_SINCE = 4;
+
+const QUEUE = IDENTIFIER.exactOptional().describe('The queue of the item. Since rules version 4.');
 const CONFIG = z.string().describe('The training configuration.');
-const RUN = z.object({ config: CONFIG, work_id: z.string().describe('The item of the run.') });
+const RUN = z.object({
+  config: CONFIG,
+  work_id: z.string().describe('The item of the run.'),
+  queue: QUEUE,
+});
 const MODEL = z.string().nullable().describe('The name of the model; null: not reported.');
 const NODE = z.object({ node_id: z.string().describe('The id of the node.') });
 
@@ -37,6 +45,7 @@ export const EVENT_DATA = {
   }),
   work_dead: z.object({
     work_id: z.string().describe('The id of the item.'),
+    queue: QUEUE,
     status: z.string().describe('`failed`, `dead` or `timeout`.'),
     error: z.string().describe('The beginning of its error.'),
   }),
@@ -79,6 +88,9 @@ export const EVENT_TYPES = [...EVENT_TYPES_2, 'node_benched', 'node_unbenched'] 
 export type WebhookEvent<Types extends EventType = EventType> = {
   readonly [Type in Types]: { readonly type: Type; readonly data: EventData[Type] };
 }[Types];
+
+/** An event about an item. */
+export type ItemEvent = Extract<WebhookEvent, { readonly data: { readonly work_id: string } }>;
 
 // The cast is safe because each type is paired with the schema of its own data.
 export const WEBHOOK_EVENT = z.union(

@@ -17,6 +17,8 @@ import {
   EVENT_TYPES,
   type EventType,
   FORMATS,
+  type ItemEvent,
+  QUEUES_SINCE,
   WEBHOOK_EVENT,
   type WebhookEvent,
 } from './events.ts';
@@ -57,8 +59,14 @@ export const WEBHOOKS = defineTable({
     ),
     incarnation: COUNT.describe('Distinguishes the webhook from a deleted one of its name.'),
     changed_index: INDEX.describe('The ETag. Commands of operators change it; deliveries do not.'),
+    queues: z
+      .array(IDENTIFIER)
+      .readonly()
+      .nullable()
+      .describe('The queues whose items it gets events about; null: all.'),
   },
   since: 2,
+  later: { queues: { since: QUEUES_SINCE, before: null } },
   indexes: { by_id: [] },
 });
 export type WebhookRow = RowOf<typeof WEBHOOKS>;
@@ -110,6 +118,22 @@ export function webhookRow(tables: ReadonlyTables, id: string): WebhookRow {
 /** Queues an event for every webhook that subscribes to its type. */
 export function announce(tables: WritableTables, event: WebhookEvent, moment: Moment): void {
   for (const { id } of subscribers(tables, event.type)) enqueue(tables, id, event, moment);
+}
+
+/** Queues an event about an item for every webhook that subscribes to its type and to the item's queue. */
+export function announceItem(
+  tables: WritableTables,
+  queue: string,
+  event: ItemEvent,
+  moment: Moment,
+): void {
+  if (moment.rules < QUEUES_SINCE) return announce(tables, event, moment);
+  // The cast is safe because the data of every event about an item has this field.
+  const named = { type: event.type, data: { ...event.data, queue } } as ItemEvent;
+  const wanting = subscribers(tables, event.type).filter(
+    ({ queues }) => queues === null || queues.includes(queue),
+  );
+  for (const { id } of wanting) enqueue(tables, id, named, moment);
 }
 
 export function enqueue(

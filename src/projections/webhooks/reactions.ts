@@ -11,8 +11,9 @@ import { catchUp } from '../state-machine/real-time.ts';
 import type { NodeFacts } from '../nodes/nodes.ts';
 import type { BenchFacts } from '../work-queue/holders/bench.ts';
 import type { Facts as WorkFacts } from '../work-queue/facts.ts';
+import { workRow } from '../work-queue/items/work-table.ts';
 import type { EventData } from './events.ts';
-import { announce, subscribers } from './outbox.ts';
+import { announce, announceItem, subscribers } from './outbox.ts';
 import type { Facts } from './webhooks.ts';
 
 /** Statuses in which a work item is not retried automatically. */
@@ -27,15 +28,19 @@ function announceIfDead(
 ): void {
   if (!GIVEN_UP.has(status)) return;
   const data = { work_id, status, error: Array.from(error).slice(0, ERROR_LENGTH_MAX).join('') };
-  announce(tables, { type: 'work_dead', data }, moment);
+  announceItem(tables, workRow(tables, work_id).queue, { type: 'work_dead', data }, moment);
 }
 
-export const WEBHOOK_REACTIONS = reactions<WorkFacts | NodeFacts | BenchFacts>({
+/** They read the row of the item, so they must run before the fact's own fold. */
+export const ITEM_WEBHOOK_REACTIONS = reactions<WorkFacts>({
   work_failed: announceIfDead,
   work_expired: (tables, fact, moment) =>
     announceIfDead(tables, { ...fact, error: fact.reason }, moment),
   work_dependency_failed: (tables, fact, moment) =>
     announceIfDead(tables, { ...fact, error: `${fact.dependency} was not completed` }, moment),
+});
+
+export const NODE_WEBHOOK_REACTIONS = reactions<NodeFacts | BenchFacts>({
   node_state_changed: (tables, { node_id, state }, moment) => {
     if (state === 'dead') announce(tables, { type: 'node_offline', data: { node_id } }, moment);
   },

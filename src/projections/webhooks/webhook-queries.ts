@@ -4,7 +4,12 @@ import type { ReadonlyTables } from '../state-machine/projection.ts';
 import type { WebhookEvent } from './events.ts';
 import { backlogOf, nextEvent, type OutboxRow, type WebhookRow, WEBHOOKS } from './outbox.ts';
 
-export interface WebhookView extends Omit<WebhookRow, 'sealed' | 'incarnation' | 'queued'> {
+export interface WebhookView extends Omit<
+  WebhookRow,
+  'sealed' | 'incarnation' | 'queued' | 'queues'
+> {
+  /** Nodes of release 0.3.0 and earlier omit it. */
+  readonly queues?: WebhookRow['queues'];
   readonly backlog: number;
 }
 

@@ -16,7 +16,7 @@ import {
   type RuleContext,
   type WritableTables,
 } from '../state-machine/projection.ts';
-import { EVENT_DATA, EVENT_TYPES, EVENT_TYPES_2 } from './events.ts';
+import { EVENT_DATA, EVENT_TYPES, EVENT_TYPES_2, QUEUES_SINCE } from './events.ts';
 import {
   announce,
   enqueue,
@@ -27,10 +27,13 @@ import {
   WEBHOOKS_MAX,
   OUTBOX,
 } from './outbox.ts';
+import { IDENTIFIER } from '../state-machine/fields.ts';
+import { needsRules } from '../work-queue/items/work-item.ts';
 import { fact, type FactOf } from '../state-machine/facts.ts';
 
 export const PUT_WEBHOOK = 'put_webhook';
 const URL_LENGTH_MAX = 2048;
+const QUEUES_MAX = 100;
 
 const COLUMN = WEBHOOKS.schema.shape;
 const NAMED = z.strictObject({ id: COLUMN.id });
@@ -46,6 +49,14 @@ export const NEW_WEBHOOK = NAMED.extend({
     .max(EVENT_TYPES.length)
     .default([...EVENT_TYPES])
     .describe('The types of events to send.'),
+  queues: z
+    .array(IDENTIFIER)
+    .min(1)
+    .max(QUEUES_MAX)
+    .nullish()
+    .describe(
+      'Send events about items only for these queues; by default, for all. Other events are not affected. Needs rules version 4.',
+    ),
   format: COLUMN.format.default('generic'),
   secret: z
     .string()
@@ -60,7 +71,9 @@ export const NEW_WEBHOOK = NAMED.extend({
 });
 export type NewWebhook = z.output<typeof NEW_WEBHOOK>;
 
-const NEW_WEBHOOK_2 = NEW_WEBHOOK.extend({
+const NEW_WEBHOOK_3 = NEW_WEBHOOK.extend({ queues: needsRules(QUEUES_SINCE) });
+
+const NEW_WEBHOOK_2 = NEW_WEBHOOK_3.extend({
   events: z
     .array(
       z.enum(EVENT_TYPES_2, {
@@ -184,7 +197,10 @@ const commands = {
     summary: 'Create or replace a webhook. Events that wait for it are kept.',
     role: 'admin',
     schema: NEW_WEBHOOK,
-    former: [{ until: 3, schema: NEW_WEBHOOK_2 }],
+    former: [
+      { until: QUEUES_SINCE, schema: NEW_WEBHOOK_3 },
+      { until: 3, schema: NEW_WEBHOOK_2 },
+    ],
     changed,
     decide: put,
   }),
@@ -251,11 +267,20 @@ function alter(tables: WritableTables, id: string, columns: Partial<WebhookRow>)
 
 const folds: FoldsOf<Facts> = {
   webhook_put: (tables, { id }, { data, token }) => {
-    const { url: origin, secret: sealed, events, format } = data as NewWebhook;
+    const { url: origin, secret: sealed, events, format, queues = null } = data as NewWebhook;
     const before = tables.of(WEBHOOKS).get(id) ?? { ...UNUSED, id, incarnation: token };
     tables
       .of(WEBHOOKS)
-      .put({ ...before, ...NO_ERROR, origin, sealed, events, format, changed_index: token });
+      .put({
+        ...before,
+        ...NO_ERROR,
+        origin,
+        sealed,
+        events,
+        format,
+        changed_index: token,
+        queues,
+      });
   },
   webhook_deleted: (tables, { id }) => {
     advanceCursor(tables, id, webhookRow(tables, id).queued, 'skipped');

@@ -101,7 +101,8 @@ const SENTENCES: { readonly [Type in EventType]: (data: EventData[Type]) => stri
   model_promoted: ({ config, model, elo }) =>
     `${model ?? 'A new model'} is promoted for ${config}, with Elo ${elo}.`,
   node_offline: ({ node_id }) => `Node ${node_id} is offline.`,
-  work_dead: ({ work_id, status, error }) => `Work ${work_id} is given up (${status}): ${error}`,
+  work_dead: ({ work_id, queue, status, error }) =>
+    `Work ${work_id}${queue === undefined ? '' : ` of the queue ${queue}`} is given up (${status}): ${error}`,
   leader_changed: ({ leader_id, term }) => `${leader_id} leads the cluster in term ${term}.`,
   divergence: ({ node_id, other, entry, group }) =>
     `${node_id} and ${other} decided entry ${entry} of ${group} differently.`,

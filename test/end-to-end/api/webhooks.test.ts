@@ -1,5 +1,5 @@
 /** Training and webhooks on real processes: no event is skipped, whatever becomes of leaders, logs and keys. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Client, connect } from '../../../src/client/client.ts';
@@ -108,6 +108,28 @@ test('the leader is killed during a delivery: the next repeats that event under 
   expect(stored).toContain('sealed:1:');
   expectNoSecretIn(stored + nodes.map(({ output }) => output).join(''));
   expect(await offlineDigest(directory, index)).toEqual({ index, digest });
+});
+
+test('a webhook that the command line limits to queues gets only their items', async () => {
+  const folder = await temporaryFolder();
+  const node = await startNode({ directory: join(folder, 'data'), settings: SETTINGS });
+  const [client, receiver] = [await clientOf(node), await Receiver.up()];
+  await writeFile(join(folder, 'secret'), SECRET);
+  const flags = ['--queues', 'train,eval', '--secret-file', join(folder, 'secret')];
+  const put = await quorate(['webhooks', 'put', 'h', receiver.url, ...flags, '--url', node.url]);
+  expect(put).toMatchObject({ exit: 0 });
+  const shown = await quorate(['webhooks', 'show', 'h', '--url', node.url]);
+  expect(shown.out).toMatch(/queues +train, eval/);
+
+  for (const queue of ['other', 'train']) {
+    const { work_id } = await client.work.add({ work_id: `of-${queue}`, queue, max_attempts: 1 });
+    const [held] = await client.work.claim({ node_id: 'gpu-7', work_id });
+    await client.work.fail({ work_id, token: held!.token, error: 'no' });
+  }
+  await receiver.gets('work_dead');
+  expect(receiver.events).toMatchObject([
+    { sequence: 1, data: { work_id: 'of-train', queue: 'train' } },
+  ]);
 });
 
 test('events outlive a trimmed log, a restore, a wrong key and a change of the key', async () => {

@@ -7,7 +7,7 @@ import {
   WEBHOOKS_MAX,
 } from '../../../src/projections/webhooks/outbox.ts';
 import { webhookView } from '../../../src/projections/webhooks/webhook-queries.ts';
-import { WORK } from '../../../src/projections/work-queue/items/work-table.ts';
+import { WORK, type WorkRow } from '../../../src/projections/work-queue/items/work-table.ts';
 import { World } from '../../support/projections/world.ts';
 
 const url = 'https://hooks.example';
@@ -46,6 +46,74 @@ test('work is announced when it is given up, whatever the cause, and not before'
     { type: 'work_dead', work_id: 'last', status: 'dead', error: '😀'.repeat(200) },
     { type: 'work_dead', work_id: 'after', status: 'failed' },
     { type: 'work_dead', work_id: 'lost', status: 'timeout', error: 'lease-expired' },
+  ]);
+});
+
+test('a webhook with queues gets the events of their items, and all events without a queue', () => {
+  const world = worldWith('all');
+  world.do('put_webhook', { id: 'some', url, queues: ['train', 'eval'] });
+  for (const queue of ['train', 'other']) {
+    world.do('add_work', { work_id: queue, queue, max_attempts: 1 });
+    fail(world, queue, 'no');
+  }
+  world.do('no_op', { leader_id: 'a' });
+  expect(eventsIn(world)).toMatchObject([
+    { id: 'all', work_id: 'train', queue: 'train' },
+    { id: 'some', work_id: 'train', queue: 'train' },
+    { id: 'all', work_id: 'other', queue: 'other' },
+    { id: 'all', type: 'leader_changed' },
+    { id: 'some', type: 'leader_changed' },
+  ]);
+  world.do('put_webhook', { id: 'some', url });
+  expect(webhookView(world.tables, 'some')?.queues).toBeNull();
+});
+
+test('the events of a training run name the queue that it was added to', () => {
+  const world = worldWith();
+  world.do('put_webhook', { id: 'h', url, queues: ['train'] });
+  world.do('configure_training', { config: 'hex', queue: 'train' });
+  world.do('report_training', { config: 'hex', games: 100_000 });
+  world.duties();
+  world.do('configure_training', { config: 'hex', queue: 'other' });
+  const [{ work_id }] = [...world.tables.of(WORK).rows()] as [WorkRow];
+  world.do('claim_work', { node_id: 'n', work_id });
+  world.do('complete_work', { work_id, token: world.tables.of(WORK).get(work_id)!.token });
+  expect(eventsIn(world)).toMatchObject(
+    ['triggered', 'started', 'complete'].map((end) => ({
+      type: `training_${end}`,
+      queue: 'train',
+    })),
+  );
+});
+
+test('an item that retention removes as it ends is announced with its queue', () => {
+  const world = worldWith('h');
+  const config = { text: 'x'.repeat(60_000) };
+  // Of the items that ended at one time, the first id is removed first.
+  for (let left = 9999; world.tables.of(WORK).size === 9999 - left; left--) {
+    world.do('add_work', { work_id: `w${left}`, queue: 'train', max_attempts: 1, config });
+    fail(world, `w${left}`, 'no');
+  }
+  const last = eventsIn(world).at(-1) as { work_id: string };
+  expect(world.tables.of(WORK).has(last.work_id)).toBe(false);
+  expect(last).toMatchObject({ type: 'work_dead', queue: 'train' });
+});
+
+test('before rules version 4, events name no queue, and a webhook cannot be limited', () => {
+  const world = new World().raiseRules(3);
+  expect(() => world.do('put_webhook', { id: 'h', url, queues: ['a'] })).toThrow(
+    'needs rules version 4',
+  );
+  world.do('put_webhook', { id: 'h', url });
+  for (const work_id of ['before', 'after']) {
+    world.do('add_work', { work_id, max_attempts: 1 });
+    fail(world, work_id, 'no');
+    world.raiseRules();
+  }
+  const dead = { id: 'h', type: 'work_dead', status: 'dead', error: 'no' };
+  expect(eventsIn(world)).toEqual([
+    { ...dead, work_id: 'before' },
+    { ...dead, work_id: 'after', queue: 'default' },
   ]);
 });
 

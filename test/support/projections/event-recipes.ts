@@ -1,5 +1,7 @@
 /** The recipes of `command-table.ts` for training and webhooks. */
 import * as fc from 'fast-check';
+import { rulesInForce } from '../../../src/projections/state-machine/rules.ts';
+import { QUEUES_SINCE } from '../../../src/projections/webhooks/events.ts';
 import { WEBHOOKS } from '../../../src/projections/webhooks/outbox.ts';
 import { type Recipe, recipe } from './recipe.ts';
 
@@ -31,11 +33,17 @@ export const EVENT_RECIPES: Readonly<Record<string, Recipe>> = {
     min_elo_gain: fc.constantFrom(0, 10),
     max_stagnant_runs: fc.constantFrom(1, 3),
   }),
-  put_webhook: recipe({
-    id,
-    url: fc.constant('https://hooks.example'),
-    events: fc.constantFrom(undefined, ['work_dead']),
-  }),
+  put_webhook: recipe(
+    {
+      id,
+      url: fc.constant('https://hooks.example'),
+      events: fc.constantFrom(undefined, ['work_dead']),
+    },
+    ({ tables }, data) =>
+      data['id'] === 'h2' && rulesInForce(tables) >= QUEUES_SINCE
+        ? { ...data, queues: ['slow'] }
+        : data,
+  ),
   delete_webhook: recipe({ id }),
   test_webhook: recipe({ id }),
   skip_webhook_events: recipe({ id, through: fc.integer({ min: 1, max: 3 }) }),

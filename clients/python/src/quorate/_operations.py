@@ -2718,6 +2718,7 @@ def put_webhook(
     *,
     url: str,
     events: Optional[Sequence[Literal["training_triggered", "training_started", "training_complete", "training_paused", "model_promoted", "node_offline", "work_dead", "leader_changed", "divergence", "node_benched", "node_unbenched"]]] = None,
+    queues: Optional[Sequence[str]] = None,
     format: Optional[Literal["generic", "slack"]] = None,
     secret: Optional[str] = None,
     former_secret: Optional[str] = None,
@@ -2733,6 +2734,7 @@ def put_webhook(
     Args:
         url: The URL that events are posted to. The log shows only its origin.
         events: The types of events to send.
+        queues: Send events about items only for these queues; by default, for all. Other events are not affected. Needs rules version 4.
         format: `generic`: the event as JSON. `slack`: a message for an incoming webhook. Default: "generic".
         secret: The signing secret: `whsec_` and 24 to 64 bytes in base64. Required for `generic`. The log has it encrypted. Default: \"".
         former_secret: A second signing secret, while the receiver changes to the new one.
@@ -2747,7 +2749,7 @@ def put_webhook(
         "PUT",
         f"/v1/webhooks/{segment(id)}",
         query={"dry_run": dry_run},
-        body={"url": url, "events": events, "format": format, "secret": secret, "former_secret": former_secret},
+        body={"url": url, "events": events, "queues": queues, "format": format, "secret": secret, "former_secret": former_secret},
         timeout=timeout,
         key=key,
         if_match=if_match,

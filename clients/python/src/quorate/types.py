@@ -3238,8 +3238,7 @@ class TrainingPage(_TrainingPageRequired, total=False):
     history: str
 
 
-class Webhook(TypedDict):
-    """A receiver of events, and how far it has got them."""
+class _WebhookRequired(TypedDict):
     #: The name of the webhook.
     id: str
     #: Scheme, host and port of its URL.
@@ -3266,6 +3265,12 @@ class Webhook(TypedDict):
     changed_index: int
     #: Events that wait.
     backlog: int
+
+
+class Webhook(_WebhookRequired, total=False):
+    """A receiver of events, and how far it has got them."""
+    #: The queues whose items it gets events about; null: all.
+    queues: Optional[list[str]]
 
 
 class _WebhookPageRequired(TypedDict):
