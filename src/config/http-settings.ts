@@ -1,6 +1,6 @@
 /** Settings for the listen address and access control of the HTTP interface. */
 import { setting } from './setting.ts';
-import { anonymousRole, count, host, hosts, off, path } from './values.ts';
+import { anonymousRole, count, host, hosts, off, origins, path } from './values.ts';
 
 export const HTTP_SETTINGS = {
   HOST: setting({
@@ -55,5 +55,12 @@ export const HTTP_SETTINGS = {
     example: 'quorate.example,node-1.example',
     fallback: undefined,
     schema: hosts.optional(),
+  }),
+  HTTP_ORIGINS: setting({
+    comment:
+      'Origins of your own web pages, which may then use the API and the stream with a token; default: none',
+    example: 'https://board.example,http://localhost:3000',
+    fallback: undefined,
+    schema: origins.optional(),
   }),
 };

@@ -13,6 +13,8 @@ export interface HttpConfig {
   readonly anonymous: 'reader' | undefined;
   /** Host names of this node. */
   readonly names: readonly string[];
+  /** The origins whose pages may use the API. */
+  readonly origins: readonly string[];
   /** If undefined, the node serves plain HTTP. */
   readonly tls: HttpTlsFiles | undefined;
 }
@@ -23,6 +25,7 @@ export function httpOf(values: SettingValues): HttpConfig {
     tokensFile: values.AUTH_TOKENS_FILE,
     anonymous: values.HTTP_ANONYMOUS,
     names: Object.freeze([...new Set([...names, NODE_ID, HOST, ADVERTISE_HOST])]),
+    origins: Object.freeze(values.HTTP_ORIGINS ?? []),
     tls: tlsIn(values),
   });
 }

@@ -199,6 +199,15 @@ export const hosts = list(
   (part) => (HOST_NAME.test(part) ? part.toLowerCase() : undefined),
 );
 
+/** A scheme, a host without wildcard, and an optional port. */
+const ORIGIN = /^https?:\/\/[^/\\?#@*\s]+\/?$/i;
+
+/** Writes each origin as a browser sends it: in lower case, and without a default port or a final slash. */
+export const origins = list(
+  'origins like https://board.example or http://localhost:3000, without a path or a *, between commas',
+  (part) => (ORIGIN.test(part) && URL.canParse(part) ? new URL(part).origin : undefined),
+);
+
 /** Accepts only `reader`. Other roles write entries, which must record the name of an actor. */
 export const anonymousRole = reader('reader, the only role without a token', (text) =>
   text.toLowerCase() === 'reader' ? ('reader' as const) : undefined,

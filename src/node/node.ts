@@ -111,6 +111,7 @@ export class Node {
     const served = this.#served(() => recorder.activity);
     this.#servedNode = Object.assign(served, { peers: new PeerReports(served) });
     this.#server = buildServer(this.#servedNode, {
+      origins: parts.config.http.origins,
       logger: httpLogger(parts.logger),
       access: parts.clients.access,
       tls: parts.clients.certificate?.current,

@@ -21,7 +21,7 @@ export const checkLocalHost: HostCheck = ({ host, origin }) => {
   if (!LOOPBACK.test(String(host)))
     return `the Host ${truncateHeader(host)} is not this machine; use localhost, or set AUTH_TOKENS_FILE to serve other machines`;
   return origin !== undefined && !LOOPBACK.test(String(authorityOf(origin)))
-    ? `the Origin ${truncateHeader(origin)} is another site; open the page at the address of this node`
+    ? describeForeignOrigin(origin)
     : undefined;
 };
 
@@ -33,8 +33,17 @@ export function createHostCheck(names: readonly string[]): HostCheck {
       return `the Host ${truncateHeader(host)} is not a name of this node; to allow it, add it to HTTP_NAMES`;
     return origin === undefined || isSameSite(origin, host, known)
       ? undefined
-      : `the request comes from a page of another site, ${truncateHeader(origin)}; to allow it, add its host to HTTP_NAMES`;
+      : `${describeForeignOrigin(origin)}; if it is the dashboard behind a proxy, add its host to HTTP_NAMES instead`;
   };
+}
+
+export function describeForeignOrigin(origin: string | undefined): string {
+  return `the request comes from a page of another site, ${truncateHeader(origin)}; to allow that page, add its origin to HTTP_ORIGINS`;
+}
+
+/** Reports whether the request comes from a page at the address that it was sent to. */
+export function isOwnOrigin({ host, origin }: Headers): boolean {
+  return host !== undefined && authorityOf(String(origin)) === host;
 }
 
 function isAllowedHost(authority: string | undefined, known: ReadonlySet<string>): boolean {

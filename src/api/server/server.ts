@@ -11,6 +11,7 @@ import { Server as HttpsServer } from 'node:https';
 import { fastify, type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Group } from '../../protocols/group/group.ts';
 import { type Access, LOCAL_ACCESS } from '../access/access.ts';
+import { allowOrigins } from './cross-origin.ts';
 import { ENDPOINTS } from './endpoints.ts';
 import { Guard } from './guard.ts';
 import { createAuthorizedReads } from '../endpoint/authorized-reads.ts';
@@ -64,6 +65,8 @@ interface ServerOptions {
   readonly logger?: ErrorLog;
   /** Access control. By default, every local caller has full access. */
   readonly access?: Access;
+  /** The origins whose pages may use the API. */
+  readonly origins?: readonly string[];
   /** The TLS certificate and key in PEM format. Without them, the server uses plain HTTP. */
   readonly tls?: Certificate | undefined;
 }
@@ -76,6 +79,7 @@ interface Certificate {
 const DEFAULTS = {
   logger: { error: () => undefined },
   access: LOCAL_ACCESS,
+  origins: [],
 } satisfies ServerOptions;
 
 /** Describes the stream endpoint for the documentation. `Streams` serves the actual route. */
@@ -91,7 +95,7 @@ const STREAM: Endpoint = {
 
 /** Builds the HTTP server of a node. The caller must call `listen` or `inject`. */
 export function buildServer(node: ServedNode, options: ServerOptions = {}): FastifyInstance {
-  const { logger: log, access } = { ...DEFAULTS, ...options };
+  const { logger: log, access, origins } = { ...DEFAULTS, ...options };
   const server = createFastify(node, log, options.tls);
   server.server.maxConnections = SOCKETS_MAX;
   acceptInBursts(server.server, node.clock);
@@ -116,6 +120,7 @@ export function buildServer(node: ServedNode, options: ServerOptions = {}): Fast
   countWaiting(metrics, serving, streams);
   const refuse = (found: Problem, reply: FastifyReply): FastifyReply =>
     send(node, refusal(found), reply);
+  allowOrigins(server, origins, refuse);
   streams.serve(server, refuse);
   servePeers(server, node, refuse);
   serveRelay(server, node, (reply) => refuse(NOT_AN_UPGRADE, reply));
