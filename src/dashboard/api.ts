@@ -69,7 +69,13 @@ async function fetchJson<Answer>(path: string, request: RequestInit): Promise<An
 
 async function fetchResponse(path: string, request: RequestInit): Promise<Response> {
   const ends = [request.signal ?? [], AbortSignal.timeout(REQUEST_TIMEOUT_MS)].flat();
-  const asked = { ...request, signal: AbortSignal.any(ends), credentials: 'same-origin' } as const;
+  const asked: RequestInit = {
+    ...request,
+    signal: AbortSignal.any(ends),
+    credentials: 'same-origin',
+    // After a 304, the browser would return a stored body, whose `expires_in` has stood still.
+    cache: 'no-store',
+  };
   // An aborted request needs no error of its own, because its caller ignores the result.
   return fetch(urlOf(path), asked).catch(() => {
     throw new ApiProblem(0, 'The node does not answer. It may be restarting.');
