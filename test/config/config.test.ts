@@ -33,6 +33,7 @@ describe('without anything said', () => {
         tokensFile: undefined,
         anonymous: undefined,
         names: [hostname(), '127.0.0.1'],
+        origins: [],
         tls: undefined,
       },
       logLevel: 'info',

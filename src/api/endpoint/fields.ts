@@ -83,10 +83,13 @@ export const WRITE = {
   timeout: TIMEOUT,
 };
 
-/** Parses an ETag. The quotes are optional, because shells strip them. */
+/** Parses the number of an ETag (`etag.ts`). The quotes are optional, because shells strip them. */
 const IF_MATCH = z
   .string()
-  .regex(/^(?:(?:W\/)?"\d{1,16}"|\d{1,16})$/, 'send an ETag of this service, such as "42"')
+  .regex(
+    /^(?:(?:W\/)?"\d{1,16}(?:-[0-9a-f]{16})?"|\d{1,16}(?:-[0-9a-f]{16})?)$/,
+    'send an ETag of this service, such as "42"',
+  )
   .transform((tag) => Number.parseInt(tag.replace(/^\D+/, ''), 10));
 
 const VISIBLE = /^[\x21-\x7e]{1,128}$/;

@@ -20,11 +20,11 @@ import { withTimeout } from '../../base/deadline.ts';
 import {
   type Endpoint,
   type EndpointRequest,
-  ok,
   refusal,
   type Reply,
   type RequestContext,
 } from './endpoint.ts';
+import { conditionalReply, type RowRead, type RowView } from './etag.ts';
 import { READ } from './fields.ts';
 import { readPart, combineParts } from './request.ts';
 import { IF_MAJORITY_LOST } from '../wire/lost-majority.ts';
@@ -344,29 +344,21 @@ function leaderIn(point: Point): Readonly<Record<string, unknown>> {
   return 'leader_id' in point ? { leader_id: point.leader_id } : {};
 }
 
-/** Returns a resource with the index of its last change as the ETag, or 304 if If-None-Match equals that ETag. */
-function resource(
-  body: object,
-  { changed, incoming }: { readonly changed: number; readonly incoming: EndpointRequest },
-): Reply {
-  const etag = `"${changed}"`;
-  if (incoming.headers['if-none-match'] === etag)
-    return { kind: 'content', status: 304, headers: { etag }, body: '' };
-  return ok(body, { etag });
-}
-
 export function notFound(what: string, remedy = 'check the id, or list those that exist'): Reply {
   return refusal(problem('not-found', `there is no ${what}; ${remedy}`));
 }
 
-/** Returns the resource with its `changed_index` as the ETag, or 404 if it does not exist. */
-export function resourceOr404(
+/**
+ * Returns the resource with its ETag, 304 if the caller has it, or 404 if it does not exist.
+ * @param isPlain returns false for a view with parts that can change without `changed_index` (`etag.ts`)
+ */
+export function resourceOr404<View extends RowView>(
   what: string,
-  view: { readonly changed_index: number } | undefined,
-  incoming: EndpointRequest,
+  view: View | undefined,
+  read: RowRead,
+  isPlain: (view: View) => boolean = () => true,
 ): Reply {
-  if (view === undefined) return notFound(what);
-  return resource(view, { changed: view.changed_index, incoming });
+  return view === undefined ? notFound(what) : conditionalReply(view, read, isPlain(view));
 }
 
 /** Returns the read context for the group's current time. */

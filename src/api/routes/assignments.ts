@@ -114,7 +114,7 @@ const ENDPOINTS: readonly Endpoint[] = [
       resourceOr404(
         `assignment of the job ${params.job_id}`,
         assignmentView(group.machine.tables, params.job_id),
-        incoming,
+        { group, incoming },
       ),
   }),
   query({

@@ -7,6 +7,7 @@ import { GROUP_QUERY } from '../endpoint/target-group.ts';
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 import { DC_JOB_IDS } from '../../projections/dc-jobs/dc-job-table.ts';
 import { LIST_DC_JOBS } from './job-lists.ts';
+import { isPlainDcJob } from './plain-views.ts';
 
 export const DC_JOBS: readonly Endpoint[] = [
   LIST_DC_JOBS,
@@ -21,7 +22,12 @@ export const DC_JOBS: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
       const view = dcJobView(group.machine.tables, now(group), params);
-      return resourceOr404(`job ${params.job_id} in ${params.dc_id}`, view, incoming);
+      return resourceOr404(
+        `job ${params.job_id} in ${params.dc_id}`,
+        view,
+        { group, incoming },
+        isPlainDcJob,
+      );
     },
   }),
   query({

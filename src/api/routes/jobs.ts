@@ -17,6 +17,7 @@ import { query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 import { DC_ID, JOB_ID } from '../../projections/jobs/job-table.ts';
 import { LIST_DC_MANAGERS, LIST_GATES, LIST_JOBS } from './job-lists.ts';
+import { isPlainJob } from './plain-views.ts';
 
 const JOB = { job_id: JOB_ID };
 const DC_JOB_PARAMS = { ...JOB, dc_id: DC_ID };
@@ -34,7 +35,7 @@ const READS: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
       const view = jobView(group.machine.tables, params.job_id);
-      return resourceOr404(`job ${params.job_id}`, view, incoming);
+      return resourceOr404(`job ${params.job_id}`, view, { group, incoming }, isPlainJob);
     },
   }),
   LIST_DC_MANAGERS,
@@ -49,7 +50,10 @@ const READS: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
       const view = dcManager(group.machine.tables, params);
-      return resourceOr404(`manager of job ${params.job_id} in ${params.dc_id}`, view, incoming);
+      return resourceOr404(`manager of job ${params.job_id} in ${params.dc_id}`, view, {
+        group,
+        incoming,
+      });
     },
   }),
   query({

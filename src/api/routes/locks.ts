@@ -8,7 +8,7 @@ import {
 } from '../../projections/locks/lock-queries.ts';
 import { LOCKS as LOCK_TABLE, lockStateOf } from '../../projections/locks/lock-table.ts';
 import { pageOf } from '../responses/parts.ts';
-import { type Endpoint, ok } from '../endpoint/endpoint.ts';
+import { type Endpoint } from '../endpoint/endpoint.ts';
 import { withStrictChecks } from '../endpoint/strict-request.ts';
 import { INDEX } from '../endpoint/fields.ts';
 import { fits, listQuery } from '../endpoint/list-query.ts';
@@ -16,6 +16,7 @@ import { agesBy, dependsOn, type ListSource, rowsOf } from '../endpoint/list-sou
 import { now, query, resourceOr404 } from '../endpoint/query.ts';
 import { command } from '../endpoint/write.ts';
 import { ACQUIRE_LOCK } from './acquire-lock.ts';
+import { isPlainLock } from './plain-views.ts';
 
 const HELD = ['stale-token'] as const;
 
@@ -57,9 +58,9 @@ const ENDPOINTS: readonly Endpoint[] = [
     reply: (asked) => {
       const { group, params } = asked;
       const view = lockView(group.machine.tables, now(group), params.name);
-      // Waiters do not change `changed_index`. A view that has some gets a weak ETag, which never leads to a 304.
-      if (view?.waiting !== undefined) return ok(view, { etag: `W/"${view.changed_index}"` });
-      return resourceOr404(`held lock ${params.name}: it is free`, view, asked.incoming);
+      return resourceOr404(`held lock ${params.name}: it is free`, view, asked, (lock) =>
+        isPlainLock(group.machine.tables, lock),
+      );
     },
   }),
   ACQUIRE_LOCK,

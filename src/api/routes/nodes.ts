@@ -119,7 +119,7 @@ export const NODES: readonly Endpoint[] = [
     problems: ['not-found'],
     reply: ({ group, params, incoming }) => {
       const view = nodeView(group.machine.tables, params.node_id);
-      return resourceOr404(`node with the id ${params.node_id}`, view, incoming);
+      return resourceOr404(`node with the id ${params.node_id}`, view, { group, incoming });
     },
   }),
   longQuery({

@@ -16,6 +16,7 @@ import { onlyItemOf } from '../endpoint/wrapping.ts';
 import { command, ruleOf } from '../endpoint/write.ts';
 import { WORK_ID } from '../../projections/work-queue/items/work-item.ts';
 import { OWN_COMMANDS, OWN_ITEM } from '../endpoint/machine-limits.ts';
+import { isPlainItem } from './plain-views.ts';
 
 const ADDED = ['exists', 'unique-conflict', 'unknown-dependency', 'dependency-cycle'] as const;
 const HELD = ['not-found', 'stale-token', 'illegal-transition'] as const;
@@ -66,10 +67,12 @@ const ENDPOINTS: readonly Endpoint[] = [
         serving,
         workView(group.machine.tables, now(group), params.work_id),
       );
-      // Progress changes without an entry, so the ETag cannot show that the caller has it.
-      if (view !== undefined && 'progress' in view)
-        return ok(view, { etag: `"${view.changed_index}"` });
-      return resourceOr404(`work with the id ${params.work_id}`, view, incoming);
+      return resourceOr404(
+        `work with the id ${params.work_id}`,
+        view,
+        { group, incoming },
+        (item) => isPlainItem(group.machine, item),
+      );
     },
   }),
   query({

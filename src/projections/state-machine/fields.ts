@@ -17,7 +17,7 @@ export const OBJECT = z.record(z.string(), z.unknown());
 
 export const NODE_ID = IDENTIFIER.describe('The id of the node.');
 export const CHANGED_INDEX = INDEX.describe(
-  'The entry of the last change, with the epoch as in a token; also the ETag.',
+  'The entry of the last change, with the epoch as in a token; also the number in the ETag.',
 );
 
 /** Returns the schema of a time, with a description. Example: `timeWhen('the lease ends')`. */

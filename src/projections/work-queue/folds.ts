@@ -12,6 +12,7 @@ import {
 } from './items/dependency-failures.ts';
 import { recordCompletion, recordFailure } from './holders/failing-nodes.ts';
 import { forgetKept, recordKept } from './holders/kept-claims.ts';
+import { keptStartOf, notBeforeAfter } from './items/item-times.ts';
 import { keepResult, KEPT_RESULTS, releaseResults } from './items/kept-results.ts';
 import { forgetLapse, lapsedClaimOf, recordLapse } from './holders/lapsed-claims.ts';
 import { nextToTrim, trimLimit } from './items/retention.ts';
@@ -84,10 +85,9 @@ function settle(
   forgetProcess(tables, at.work_id);
   forgetKept(tables, at.work_id);
   if (!isEnd(status)) return change(tables, at, Object.assign({}, UNHELD, columns));
-  const row = Object.assign<Draft, Partial<WorkRow>>(
-    draftOf(tables, at.work_id, at.moment),
-    columns,
-  );
+  const row = draftOf(tables, at.work_id, at.moment);
+  row.started_at = keptStartOf(row, at.moment);
+  Object.assign(row, columns);
   row.directive = 'none';
   row.ended_at = at.moment.at;
   // An ended item needs no shape. A retry recomputes it.
@@ -183,11 +183,12 @@ export const folds: FoldsOf<Facts> = {
     releaseResults(tables, row);
     meetDependency(tables, work_id);
   },
-  work_failed: (tables, { work_id, status, error, not_before, ...passing }, moment) => {
+  work_failed: (tables, { work_id, status, error, not_before: next, ...passing }, moment) => {
     const row = workRow(tables, work_id);
     if (status !== 'failed') recordFailure(tables, row, moment);
     const excluded = hasExclusion(passing) && recordExclusion(tables, row, passing);
     const columns = excluded === false ? {} : { excluded_nodes: excluded };
+    const not_before = notBeforeAfter(row, next, moment);
     settle(tables, { work_id, moment }, { status, error, not_before, ...columns });
   },
   work_readmitted: (tables, { work_id, node_ids }, moment) => {

@@ -19,6 +19,7 @@ import {
   waitingIn,
 } from './items/queues.ts';
 import { RESERVATIONS } from './scheduling/reservation-table.ts';
+import { startOf } from './items/item-times.ts';
 import { LATER_FIELDS, type LaterField, type Requirements } from './items/work-item.ts';
 import { matchesSearch, selectionOf, type WorkSearch } from './items/work-search.ts';
 import {
@@ -82,11 +83,6 @@ function addLaterFields(
   rules: number,
 ): void {
   for (const name of LATER) if (rules >= LATER_FIELDS[name].since) view[name] = row[name];
-}
-
-/** A worker loop starts its handler when it gets the item. */
-function startOf({ status, started_at, claimed_at }: WorkRow): number | null {
-  return status === 'running' ? (started_at ?? claimed_at) : started_at;
 }
 
 function withReservation(tables: ReadonlyTables, view: WorkView): WorkView {

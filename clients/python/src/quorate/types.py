@@ -1919,7 +1919,7 @@ class _WorkItemRequired(TypedDict):
     result: Optional[dict[str, Any]]
     #: The reason of the last failure, expiry or cancellation.
     error: Optional[str]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: Seconds until the lease ends, by the clock of the node that answers.
     expires_in: Optional[int]
@@ -2343,7 +2343,7 @@ class _ClaimedWorkRequired(TypedDict):
     result: Optional[dict[str, Any]]
     #: The reason of the last failure, expiry or cancellation.
     error: Optional[str]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: Seconds until the lease ends, by the clock of the node that answers.
     expires_in: Optional[int]
@@ -2405,7 +2405,7 @@ class WorkVerdict(TypedDict):
     result: Optional[dict[str, Any]]
     #: Why the item ended without completing.
     error: Optional[str]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -2683,7 +2683,7 @@ class Assignment(TypedDict):
     result: Optional[dict[str, Any]]
     #: The reason; null unless the job failed.
     error: Optional[str]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -2806,7 +2806,7 @@ class DcManager(TypedDict):
     token: int
     #: When the claim was granted, in milliseconds since 1970.
     claimed_at: float
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -2888,7 +2888,7 @@ class Job(TypedDict):
     created_at: float
     #: When the job ended, in milliseconds since 1970.
     ended_at: Optional[float]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: The gate that leads the job; null: none.
     leader: Optional[JobLeader]
@@ -2941,7 +2941,7 @@ class WorkflowDcResult(TypedDict):
     workflow_id: str
     #: The result that the datacenter reported.
     result: dict[str, Any]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -2974,7 +2974,7 @@ class Gate(TypedDict):
     lease_ms: int
     #: When the lease ends, in milliseconds since 1970.
     deadline_at: float
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -3052,7 +3052,7 @@ class DcJob(TypedDict):
     created_at: float
     #: When the job ended, in milliseconds since 1970.
     ended_at: Optional[float]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: The manager that leads the job; null: none.
     leader: Optional[JobLeader]
@@ -3085,7 +3085,7 @@ class SubWorkflow(TypedDict):
     progress_sequence: int
     #: The first result that the worker reported.
     result: Optional[dict[str, Any]]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -3107,7 +3107,7 @@ class Workflow(TypedDict):
     is_counted: bool
     #: The error that came with this status, if any.
     error: Optional[str]
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: Its parts, one for each worker.
     sub_workflows: list[SubWorkflow]
@@ -3339,7 +3339,7 @@ class _LockHeldRequired(TypedDict):
     deadline_at: float
     #: Seconds until the lease ends, by the clock of this node.
     expires_in: int
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -3368,7 +3368,7 @@ class _LockDelayedRequired(TypedDict):
     blocked_until: float
     #: Seconds until the lock delay ends.
     retry_after_seconds: int
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
 
 
@@ -4221,7 +4221,7 @@ class ListedFleetNode(TypedDict):
     died_at: Optional[float]
     #: The entry that changed it last.
     entry_index: int
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: It failed items that others completed, and gets no work until then; null: it is not benched.
     benched_until: Optional[float]
@@ -4301,7 +4301,7 @@ class FleetNode(TypedDict):
     died_at: Optional[float]
     #: The entry that changed it last.
     entry_index: int
-    #: The entry of the last change, with the epoch as in a token; also the ETag.
+    #: The entry of the last change, with the epoch as in a token; also the number in the ETag.
     changed_index: int
     #: It failed items that others completed, and gets no work until then; null: it is not benched.
     benched_until: Optional[float]

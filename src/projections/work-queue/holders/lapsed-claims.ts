@@ -4,6 +4,7 @@
  */
 import type { Moment, ReadonlyTables, WritableTables } from '../../state-machine/projection.ts';
 import { defineTable, type RowOf } from '../../tables/define-table.ts';
+import { keptStartOf } from '../items/item-times.ts';
 import type { WorkRow } from '../items/work-table.ts';
 import { WORK_COLUMNS } from '../items/work-row.ts';
 
@@ -25,9 +26,10 @@ export const LAPSED_CLAIMS = defineTable({
 export type LapsedClaim = RowOf<typeof LAPSED_CLAIMS>;
 
 /** Records the claim of a held item that is about to expire, unless the expiry cancels the item. */
-export function recordLapse(tables: WritableTables, row: WorkRow, { rules }: Moment): void {
-  if (rules < LATE_COMPLETION_SINCE || row.directive === 'cancel') return;
-  const { work_id, claimed_by, token, claimed_at, started_at } = row;
+export function recordLapse(tables: WritableTables, row: WorkRow, moment: Moment): void {
+  if (moment.rules < LATE_COMPLETION_SINCE || row.directive === 'cancel') return;
+  const { work_id, claimed_by, token, claimed_at } = row;
+  const started_at = keptStartOf(row, moment);
   tables.of(LAPSED_CLAIMS).put({ work_id, claimed_by, token, claimed_at, started_at });
 }
 

@@ -74,7 +74,7 @@ export const WORK_COLUMNS = describeLike(WORK_ITEM.shape, {
   token: TOKEN.nullable().describe('The fencing token of the claim of `claimed_by`.'),
   claim_count: COUNT.describe('How often the item was claimed.'),
   claimed_at: TIME.nullable().describe('When the item was claimed, in milliseconds since 1970.'),
-  // Null in the row of an item that was only reported as running. Its view has `claimed_at` instead.
+  // Null in the row of a held item that was only reported as running. Its view has `claimed_at` instead.
   started_at: TIME.nullable().describe('When the attempt started, in milliseconds since 1970.'),
   deadline_at: TIME.nullable().describe('When the lease ends, in milliseconds since 1970.'),
   lease_ms: COUNT.nullable().describe('The length of the lease in milliseconds.'),
