@@ -4,7 +4,7 @@
  * ```ts
  * const quorate = connect(['http://10.0.0.1:8770', 'http://10.0.0.2:8770'], { token });
  * await quorate.work.add({ work_id: 'w1', requires: { min_gpus: 1 } });
- * for await (const entry of quorate.subscribe({ after: 0, types: ['*_work'] })) console.log(entry);
+ * for await (const entry of quorate.subscribe({ after: 0, facts: ['work_*'] })) console.log(entry);
  * ```
  *
  * Connections are opened on demand. Calls share one websocket to one node, and move to the next node if that one fails.
@@ -30,11 +30,18 @@ import { type Link, createLink, type Reply, Requests } from './connection/reques
 import { ResultFiles } from './worker/result-files.ts';
 import { NodeCalls } from './calls/node-calls.ts';
 import { OutputCalls } from './calls/output-calls.ts';
+import type { ByFacts } from './calls/entry-filter.ts';
 import { PastCalls } from './calls/past-calls.ts';
-import { readMessages, type StreamAddress } from './connection/stream.ts';
-import { type SubscribeOptions, followLog } from './events/subscription.ts';
+import type { StreamAddress } from './connection/stream.ts';
+import {
+  followJobGroups,
+  JOB_GROUPS,
+  type JobGroupsOptions,
+  type JobGroupsSubscription,
+} from './events/job-groups.ts';
+import { followLog, type SubscribeOptions, type Subscription } from './events/subscription.ts';
 import { jsonOverHttp } from './connection/transport.ts';
-import type { FollowedEntry, Written } from './calls/types.ts';
+import type { Fact, Written } from './calls/types.ts';
 import { OverviewCalls } from './calls/overview-calls.ts';
 import { readStory, type StoryRange } from './calls/why-calls.ts';
 import { QueueCalls, WorkCalls } from './calls/work-calls.ts';
@@ -148,12 +155,13 @@ export class Client {
     const { environment } = this.#parts;
     const parts = { ...this.#parts, addresses: this.#parts.addresses.copy() };
     const own = new WorkerChannel({ ...parts, onEvent });
-    const calls = new Calls(new Requests(parts, createLink(own.transport)));
+    const requests = new Requests(parts, createLink(own.transport));
+    const calls = new Calls(requests);
     const messages = (address: StreamAddress) => own.messages(address);
     return {
       environment,
       calls: new WorkCalls(calls, environment.newKey),
-      subscribe: (options) => followLog({ ...parts, messages }, options),
+      subscribe: (options) => followLog({ ...parts, messages, requests }, options),
       post: own.post,
       history: () => own.history,
       openResults: (directory) => new ResultFiles(directory, environment.newKey),
@@ -189,14 +197,22 @@ export class Client {
     return this.#calls.command('POST', '/v1/commands', { group, incarnation, type, data }, options);
   }
 
+  /** Follows all job groups, also future ones. To resume after a restart, pass your last position as `after`. */
+  subscribe(options: JobGroupsOptions): JobGroupsSubscription;
+  /** Follows the entries that have one of these facts. Their facts are of the known types. */
+  subscribe(options: SubscribeOptions & ByFacts): Subscription<Fact>;
   /**
    * Follows the log. Yields every committed entry with its outcome, once and in order. Reconnects automatically, to
-   * another node if necessary. To resume after a restart, pass the `index` and `history` of the last entry that you
-   * processed.
+   * another node if necessary. To resume after a restart, pass the `index` and `history` of your last position.
    */
-  subscribe(options: SubscribeOptions = {}): AsyncGenerator<FollowedEntry, never> {
-    const messages = (address: StreamAddress) => readMessages(this.#parts.environment, address);
-    return followLog({ ...this.#parts, messages }, options);
+  subscribe(options?: SubscribeOptions): Subscription;
+  subscribe(
+    options: SubscribeOptions | JobGroupsOptions = {},
+  ): Subscription<unknown> | JobGroupsSubscription {
+    const parts = { ...this.#requests.streams, requests: this.#requests };
+    return options.group === JOB_GROUPS
+      ? followJobGroups(parts, options as JobGroupsOptions)
+      : followLog(parts, options as SubscribeOptions);
   }
 
   /** Sends an arbitrary request and returns the JSON body of the response. */
@@ -269,7 +285,26 @@ export type {
 export type { FleetFilter, TimeWindow } from './calls/overview-calls.ts';
 export type { StoryRange } from './calls/why-calls.ts';
 export type { Measuring } from './calls/measuring.ts';
-export type { SubscribeOptions } from './events/subscription.ts';
+export type { SubscribeOptions, Subscription } from './events/subscription.ts';
+export type {
+  GroupEnd,
+  JobGroupEntry,
+  JobGroupsOptions,
+  JobGroupsPosition,
+  JobGroupsSubscription,
+} from './events/job-groups.ts';
+export type { EntryFilter } from './calls/entry-filter.ts';
+export type { LogPosition } from './connection/position.ts';
+export type { Watch, WatchOptions } from './calls/watch.ts';
+export type {
+  Change,
+  PutChange,
+  RemoveChange,
+  ResetChange,
+  SyncedChange,
+} from './calls/watch-cursor.ts';
+export type { StatsFilter } from './calls/job-calls.ts';
+export type { StatsStep } from '../projections/stats/stat-queries.ts';
 export type { HeldJob } from './calls/area-calls.ts';
 export type { HeldLock } from './calls/lock-calls.ts';
 export type { ClaimRequest, Failure, HeldWork } from './calls/work-calls.ts';
@@ -286,6 +321,11 @@ export type {
   Assignment,
   ClaimedWork,
   ClaimFilter,
+  Fact,
+  FactOfType,
+  FactPattern,
+  FactType,
+  OpenFact,
   FleetNode,
   ListedNode,
   DcManager,

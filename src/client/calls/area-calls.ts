@@ -7,10 +7,19 @@ import {
   type WriteOptions,
 } from './calls.ts';
 import { checkOptions } from '../connection/checks.ts';
+import {
+  type ByFacts,
+  ENTRY_FILTER,
+  type EntryFilter,
+  filterQuery,
+  type PastTime,
+  timeParameter,
+} from './entry-filter.ts';
 import type {
   Assignment,
   AssignmentStats,
   Candidate,
+  Fact,
   Group,
   GroupSummary,
   SealedGroup,
@@ -20,6 +29,8 @@ import type {
   Page,
   Written,
 } from './types.ts';
+import type { Watch, WatchOptions } from './watch.ts';
+import { WHOLE_ENTRIES } from './whole-entry.ts';
 
 interface Job {
   readonly job_id: string;
@@ -107,6 +118,11 @@ export class AssignmentCalls {
     return this.#calls.each('/v1/assignments', { ...which }, options);
   }
 
+  /** Yields the assignments, and then each change. */
+  watch(which: AssignmentListing = {}, options?: WatchOptions): Watch<Assignment> {
+    return this.#calls.watch('/v1/assignments', { ...which }, options);
+  }
+
   stats(options?: ReadOptions): Promise<AssignmentStats> {
     return this.#calls.read('/v1/assignments/stats', options);
   }
@@ -178,26 +194,15 @@ export class GroupCalls {
   }
 }
 
-interface Range {
+interface Range extends EntryFilter {
   readonly after?: number | undefined;
   readonly limit?: number;
-  /** The command types to return. `*` is a wildcard. */
-  readonly types?: readonly string[] | undefined;
   /** How long to wait for new entries if there are none. */
   readonly waitSeconds?: number;
   readonly group?: string | undefined;
-  /** Only entries whose command or outcome names one of these, each as `kind:id`, such as `work:w1`. */
-  readonly subject?: string | readonly string[] | undefined;
-  /** Only entries of this caller. */
-  readonly actor?: string | undefined;
-  /** Only entries at or after this time. */
-  readonly since?: PastTime | undefined;
   /** Only entries at or before this time. */
   readonly until?: PastTime | undefined;
 }
-
-/** A date, milliseconds since 1970, an ISO time with a zone, or a duration before now such as `2h`. */
-type PastTime = Date | number | string;
 
 /** A search of a log. `limit` is the number of entries that one request fetches. */
 export type LogSearch = Omit<Range, 'waitSeconds'>;
@@ -205,13 +210,10 @@ export type LogSearch = Omit<Range, 'waitSeconds'>;
 const RANGE = [
   'after',
   'limit',
-  'types',
   'waitSeconds',
   'group',
-  'subject',
-  'actor',
-  'since',
   'until',
+  ...ENTRY_FILTER,
 ] satisfies (keyof Range)[];
 
 interface SnapshotPart {
@@ -228,21 +230,25 @@ export class LogCalls {
   }
 
   /** Reads entries and their outcomes after an index. To follow the log, use `subscribe`. */
-  async read(range: Range = {}, options?: ReadOptions) {
+  read(range: Range & ByFacts, options?: ReadOptions): Promise<LogRange<Fact>>;
+  read(range?: Range, options?: ReadOptions): Promise<LogRange>;
+  async read(range: Range = {}, options?: ReadOptions): Promise<LogRange> {
     checkOptions(range, RANGE);
-    const { after, limit, types, waitSeconds, group } = range;
+    const { after, limit, until, waitSeconds, group } = range;
     const query = {
       after,
       limit,
-      type: types?.join(','),
       wait: waitSeconds,
-      ...searchQuery(range),
+      until: timeParameter(until),
+      ...filterQuery(range),
     };
     const waitMs = (waitSeconds ?? 0) * 1000;
-    return this.#calls.read<LogRange>(logOf(group), { ...options, waitMs }, query);
+    return this.#calls.entries(logOf(group), query, { ...options, waitMs });
   }
 
   /** Iterates over the matching entries, oldest first, until it reaches the end of the log. */
+  search(search: LogSearch & ByFacts, options?: ReadOptions): AsyncGenerator<LogEntry<Fact>>;
+  search(search: LogSearch, options?: ReadOptions): AsyncGenerator<LogEntry>;
   async *search(search: LogSearch, options?: ReadOptions): AsyncGenerator<LogEntry> {
     for await (const { items } of this.searchPages(search, options)) yield* items;
   }
@@ -262,7 +268,10 @@ export class LogCalls {
 
   /** Returns the entry, or undefined if it does not exist yet. */
   get(index: number, { group }: Pick<Range, 'group'> = {}, options?: ReadOptions) {
-    return this.#calls.find<LogEntry>(`${logOf(group)}/${index}`, options);
+    return this.#calls.find<LogEntry>(`${logOf(group)}/${index}`, {
+      ...options,
+      headers: WHOLE_ENTRIES,
+    });
   }
 
   /** Reads entries and outcomes in their stored binary form, for audits. */
@@ -279,15 +288,6 @@ export class LogCalls {
   stats({ group }: Pick<Range, 'group'> = {}, options?: ReadOptions) {
     return this.#calls.read<LogStats>(`${logOf(group)}/stats`, options);
   }
-}
-
-function searchQuery({ subject, actor, since, until }: Range) {
-  const subjects = typeof subject === 'object' ? subject.join(',') : subject;
-  return { subject: subjects, actor, since: timeParameter(since), until: timeParameter(until) };
-}
-
-function timeParameter(time: PastTime | undefined): number | string | undefined {
-  return time instanceof Date ? time.getTime() : time;
 }
 
 function logOf(group: string | undefined): string {

@@ -5,7 +5,10 @@ import type { CommandCall, Requests } from '../connection/requests.ts';
 import { type PastOptions, pastQuery } from '../connection/past.ts';
 import { QuorateError } from '../connection/errors.ts';
 import type { Shortcut } from '../connection/shortcut.ts';
-import type { Page, Written } from './types.ts';
+import { formatQuery } from '../connection/retrying-call.ts';
+import type { LogRange, Page, Written } from './types.ts';
+import { type Watch, watchList, type WatchOptions } from './watch.ts';
+import { completeEntry, WHOLE_ENTRIES } from './whole-entry.ts';
 
 export interface WriteOptions extends CallOptions {
   /**
@@ -55,6 +58,7 @@ export type CommandOptions = WriteOptions & Pick<CommandCall, 'waitMs' | 'onUnkn
 const STREAMED_READS = /^\/v1\/(?:work|queues|locks|assignments)(?:\/|$)/;
 
 type Query = NonNullable<Call['query']>;
+type CallParts = Pick<Call, 'waitMs' | 'headers'>;
 
 /** The option names of all kinds of calls, so that a caller can pass one object to both reads and writes. */
 const OPTIONS = [
@@ -132,7 +136,7 @@ export class Calls {
 
   async read<Answer>(
     path: string,
-    { at, atTime, onProgress, ...options }: ReadOptions & Pick<Call, 'waitMs'> = {},
+    { at, atTime, onProgress, ...options }: ReadOptions & CallParts = {},
     query: Query = {},
   ): Promise<Answer> {
     if ([at, atTime].every((given) => given === undefined))
@@ -143,25 +147,38 @@ export class Calls {
   /** Reads a path whose query names an index or a time, and waits while the node rebuilds that state. */
   async readPast<Answer>(
     path: string,
-    { consistency, minIndex, onProgress, ...options }: ReadOptions,
+    { consistency, minIndex, onProgress, headers = {}, ...options }: ReadOptions & CallParts,
     query: Query,
   ): Promise<Answer> {
     checkOptions(options, OPTIONS);
     const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
-    return this.#requests.past({ method: 'GET', path, query: asked }, { ...options, onProgress });
+    return this.#requests.past(
+      { method: 'GET', path, query: asked, headers },
+      { ...options, onProgress },
+    );
   }
 
   async #readPresent<Answer>(
     path: string,
-    { consistency, minIndex, waitMs, ...options }: ReadOptions & Pick<Call, 'waitMs'>,
+    { consistency, minIndex, waitMs, headers = {}, ...options }: ReadOptions & CallParts,
     query: Query,
   ): Promise<Answer> {
     checkOptions(options, OPTIONS);
     const asked = { group: this.#group, ...query, consistency, min_index: minIndex };
-    const call = { method: 'GET', path, query: asked, waitMs } as const;
+    const call = { method: 'GET', path, query: asked, waitMs, headers } as const;
     return STREAMED_READS.test(path)
       ? this.#requests.streamed(call, options)
       : this.#requests.json(call, options);
+  }
+
+  /** Reads a range of a log, with complete entries. */
+  async entries(path: string, query: Query, options: ReadOptions & CallParts): Promise<LogRange> {
+    const range = await this.read<LogRange>(path, { ...options, headers: WHOLE_ENTRIES }, query);
+    const { signal, timeoutMs } = options;
+    const items = [];
+    for (const entry of range.items)
+      items.push(await completeEntry(this.#requests, entry, { signal, timeoutMs }));
+    return { ...range, items };
   }
 
   /** Reads the binary representation of a path. */
@@ -178,7 +195,7 @@ export class Calls {
   }
 
   /** Like `read`, but returns undefined on `not-found`. */
-  async find<Answer>(path: string, options?: ReadOptions): Promise<Answer | undefined> {
+  async find<Answer>(path: string, options?: ReadOptions & CallParts): Promise<Answer | undefined> {
     try {
       return await this.read<Answer>(path, options);
     } catch (error) {
@@ -203,6 +220,11 @@ export class Calls {
       yield* page.items;
       ({ cursor } = page);
     } while (cursor !== null);
+  }
+
+  watch<Row>(path: string, query: Query, options: WatchOptions = {}): Watch<Row> {
+    const list = `${path}${formatQuery({ group: this.#group, ...query })}`;
+    return watchList(this.#requests.streams, list, options);
   }
 }
 

@@ -2,6 +2,8 @@
  * Client methods for jobs that span datacenters: reports from gates and managers, job leadership, and the manager of
  * each datacenter.
  */
+import type { StatsStep } from '../../projections/stats/stat-queries.ts';
+import { millisecondsOf } from '../connection/past.ts';
 import {
   type Calls,
   type ListOptions,
@@ -10,6 +12,7 @@ import {
   type WriteOptions,
 } from './calls.ts';
 import type { DcManager, Job, Page, Written } from './types.ts';
+import type { Watch, WatchOptions } from './watch.ts';
 
 interface LeaderToken {
   /** The fencing token of the gate that leads the job. The command is rejected if that gate was replaced. */
@@ -60,6 +63,21 @@ interface DcReport {
    * replaced.
    */
   readonly token?: number;
+}
+
+/** Selects the measurements of a job. A time is a date, or milliseconds since 1970. */
+export interface StatsFilter {
+  readonly job: string;
+  /** Default: an hour before `to`; in a watch, the oldest that is kept. */
+  readonly from?: Date | number | undefined;
+  /** Default: now; in a watch, no end. */
+  readonly to?: Date | number | undefined;
+  /** The length of a step, such as `5m`, or in seconds. Default: a minute. */
+  readonly step?: string | number | undefined;
+}
+
+function statsQuery({ from, to, ...others }: StatsFilter) {
+  return { ...others, from: millisecondsOf(from), to: millisecondsOf(to) };
 }
 
 /** The response to a command that always grants a token. */
@@ -157,6 +175,21 @@ export class JobCalls {
     return this.#calls.each('/v1/dc-managers', which, options);
   }
 
+  /** Yields the datacenter managers, and then each change. */
+  watchManagers(which: { readonly job?: string } = {}, options?: WatchOptions): Watch<DcManager> {
+    return this.#calls.watch('/v1/dc-managers', which, options);
+  }
+
+  /** Returns the measurements of a job, merged over all nodes, in steps of equal length. */
+  stats(which: StatsFilter, options?: ReadOptions): Promise<Omit<Page<StatsStep>, 'cursor'>> {
+    return this.#calls.read('/v1/stats/windows', options, statsQuery(which));
+  }
+
+  /** Yields the steps of `stats`, and then each change. */
+  watchStats(which: StatsFilter, options?: WatchOptions): Watch<StatsStep> {
+    return this.#calls.watch('/v1/stats/windows', statsQuery(which), options);
+  }
+
   /** Returns the job, or undefined if it does not exist. */
   get(job_id: string, options?: ReadOptions): Promise<Job | undefined> {
     return this.#calls.find(path`/v1/jobs/${job_id}`, options);
@@ -172,5 +205,10 @@ export class JobCalls {
     options?: ListOptions,
   ): AsyncGenerator<Job> {
     return this.#calls.each('/v1/jobs', which, options);
+  }
+
+  /** Yields the jobs, and then each change. */
+  watch(which: { readonly status?: Job['status'] } = {}, options?: WatchOptions): Watch<Job> {
+    return this.#calls.watch('/v1/jobs', which, options);
   }
 }

@@ -11,6 +11,7 @@ import {
 import { QuorateError } from '../connection/errors.ts';
 import { isTransient } from '../connection/retry-policy.ts';
 import type { Lock, Page, Written } from './types.ts';
+import type { Watch, WatchOptions } from './watch.ts';
 
 interface Acquisition {
   readonly owner: string;
@@ -81,6 +82,11 @@ export class LockCalls {
   /** Iterates over the locks on all pages. */
   each(which: { readonly owner?: string } = {}, options?: ListOptions): AsyncGenerator<Lock> {
     return this.#calls.each('/v1/locks', which, options);
+  }
+
+  /** Yields the locks that are not free, and then each change. */
+  watch(which: { readonly owner?: string } = {}, options?: WatchOptions): Watch<Lock> {
+    return this.#calls.watch('/v1/locks', which, options);
   }
 }
 

@@ -17,6 +17,7 @@ import type {
   Page,
   Written,
 } from './types.ts';
+import type { Watch, WatchOptions } from './watch.ts';
 
 interface NodeListing {
   readonly state?: FleetNode['state'];
@@ -66,6 +67,11 @@ export class NodeCalls {
   /** Iterates over the nodes on all pages. */
   each(which: NodeListing = {}, options?: ListOptions): AsyncGenerator<ListedNode> {
     return this.#calls.each('/v1/nodes', { ...which }, options);
+  }
+
+  /** Yields the nodes, and then each change. */
+  watch(which: NodeListing = {}, options?: WatchOptions): Watch<ListedNode> {
+    return this.#calls.watch('/v1/nodes', { ...which }, options);
   }
 
   /** Returns a page of the node's events, newest first. */

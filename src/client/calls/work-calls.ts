@@ -29,7 +29,9 @@ import {
   changeAll,
   retryAction,
   type WorkListing,
+  type WorkSelection,
 } from './work-bulk.ts';
+import type { Watch, WatchOptions } from './watch.ts';
 import { type Waited, type WaitOptions, WorkWait } from './work-wait.ts';
 
 /** The id and fencing token of a claimed item. */
@@ -338,6 +340,11 @@ export class WorkCalls {
     return this.#calls.each('/v1/work', queryOf(which), options);
   };
 
+  /** Yields the items, and then each change. */
+  readonly watch = (which: WorkSelection = {}, options?: WatchOptions): Watch<WorkItem> => {
+    return this.#calls.watch('/v1/work', queryOf(which), options);
+  };
+
   readonly stats = (options?: ReadOptions): Promise<WorkStats> => {
     return this.#calls.read('/v1/work/stats', options);
   };
@@ -370,6 +377,11 @@ export class QueueCalls {
   /** Iterates over the queues on all pages. */
   each(options?: ListOptions): AsyncGenerator<Queue> {
     return this.#calls.each('/v1/queues', {}, options);
+  }
+
+  /** Yields the queues, and then each change. */
+  watch(options?: WatchOptions): Watch<Queue> {
+    return this.#calls.watch('/v1/queues', {}, options);
   }
 
   /** Sets the queue's limits on waiting items. */

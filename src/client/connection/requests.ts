@@ -18,6 +18,8 @@ import type { Call, CallOptions, RequestsOptions } from './call.ts';
 import { QuorateError } from './errors.ts';
 import { toQuorateError } from './failures.ts';
 import { awaitPast, type PastOptions } from './past.ts';
+import type { StreamParts } from './reconnect.ts';
+import { readMessages } from './stream.ts';
 import type { Shortcut } from './shortcut.ts';
 import { isTransient } from './retry-policy.ts';
 import { Session, type Ticket, type TicketRequest } from './session.ts';
@@ -64,6 +66,12 @@ export class Requests {
     this.#link = link;
     this.#jsonOverHttp = jsonOverHttp(options);
     this.#replyOverHttp = replyOverHttp(options);
+  }
+
+  /** What a subscription or a watch needs to open websockets of its own. */
+  get streams(): StreamParts {
+    const { environment } = this.#options;
+    return { ...this.#options, messages: (address) => readMessages(environment, address) };
   }
 
   /**

@@ -33,6 +33,8 @@ export interface StreamAddress {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
+  /** Sent as soon as the connection is open. */
+  readonly firstMessage?: string | undefined;
 }
 
 /**
@@ -41,7 +43,7 @@ export interface StreamAddress {
  */
 export async function* readMessages(
   { dial, clock }: Pick<Environment, 'dial' | 'clock'>,
-  { url, path, headers, signal }: StreamAddress,
+  { url, path, headers, signal, firstMessage }: StreamAddress,
 ): AsyncGenerator<Message> {
   // `on` throws for a signal that is aborted, which would leave the socket open and its errors unhandled.
   signal.throwIfAborted();
@@ -55,7 +57,16 @@ export async function* readMessages(
     highWaterMark: FRAMES_MAX,
     lowWaterMark: 1,
   });
+  sendWhenOpen(socket, firstMessage);
   const assertAccepted = watchEnd(socket, url);
+  // A caller that has stopped reading never reaches `finally`.
+  const close = (): void => {
+    stopWatching();
+    // Ignore any later errors from this socket.
+    socket.on('error', () => undefined);
+    socket.terminate();
+  };
+  signal.addEventListener('abort', close);
   try {
     await waitUntilOpen(socket, url, signal);
     for await (const [data] of frames) yield messageIn(url, String(data));
@@ -64,12 +75,14 @@ export async function* readMessages(
     signal.throwIfAborted();
     throw toQuorateError(url, error);
   } finally {
-    stopWatching();
+    signal.removeEventListener('abort', close);
     await frames.return?.();
-    // Ignore any later errors from this socket.
-    socket.on('error', () => undefined);
-    socket.terminate();
+    close();
   }
+}
+
+function sendWhenOpen(socket: Socket, text: string | undefined): void {
+  if (text !== undefined) socket.once('open', () => socket.send(text));
 }
 
 /**

@@ -1,254 +1,127 @@
-/**
- * Follows a log across connections and nodes, and yields every entry once and in order.
- *
- * ```
- *  position ─▶ a node's stream ─▶ entries ─▶ the caller       each frame has the last index of the previous frame
- *     ▲                └──────▶ broken, silent, closed … ─▶ the next node, from the position
- *     └──────────────────────────────────────────────────────────┘
- * ```
- */
-import { sleep } from '../../base/sleep.ts';
-import type { Milliseconds } from '../../base/time.ts';
-import type { RequestsOptions } from '../connection/call.ts';
+/** Follows a log across connections and nodes, and yields every entry once and in order. */
 import { checkOptions } from '../connection/checks.ts';
-import { parseProblem, QuorateError } from '../connection/errors.ts';
-import { connectionEndedError } from '../connection/failures.ts';
-import { Backoff, isTransientError } from '../connection/retry-policy.ts';
-import type { Message, StreamAddress } from '../connection/stream.ts';
-import { formatQuery } from '../connection/retrying-call.ts';
-import type { FollowedEntry, LogEntry } from '../calls/types.ts';
+import { type Batches, createFeed, type Feed, type Tracker } from '../connection/feed.ts';
+import { type LogPosition, startPosition } from '../connection/position.ts';
+import {
+  followStream,
+  RECONNECT_OPTIONS,
+  type ReconnectOptions,
+  type StreamParts,
+} from '../connection/reconnect.ts';
+import type { Requests } from '../connection/requests.ts';
+import { ENTRY_FILTER, type EntryFilter, streamFilterQuery } from '../calls/entry-filter.ts';
+import type { FollowedEntry, OpenFact } from '../calls/types.ts';
+import { completeEntry } from '../calls/whole-entry.ts';
+import { type EntryStep, LogCursor } from './log-cursor.ts';
 
-const UNSERVED_MS_MAX: Milliseconds = 10 * 60_000;
-
-export interface SubscribeOptions {
+export interface SubscribeOptions extends EntryFilter, ReconnectOptions {
   /**
-   * The index to resume after, usually that of your last entry. Use 0 to start at the beginning. The default, `head`,
-   * yields only new entries.
+   * The index to resume after, usually that of your last position. Use 0 to start at the beginning. The default is the
+   * time in `since`, or else `head`, which yields only new entries.
    */
   readonly after?: number | 'head' | undefined;
   /** The `history` of the entry at `after`. With it, the subscription detects entries that were lost in a restore. */
   readonly history?: string | undefined;
-  /** The command types to yield. `*` is a wildcard. */
-  readonly types?: readonly string[] | undefined;
   /** The group to follow. Default: `main`. */
   readonly group?: string | undefined;
-  /** Ends the subscription. The iterator then throws the signal's reason. */
-  readonly signal?: AbortSignal | undefined;
-  /** How long to keep reconnecting while no node serves the subscription. Default: 10 minutes. */
-  readonly timeoutMs?: Milliseconds | undefined;
-  /** Called when a node fails or rejects the subscription, before the next address is tried. */
-  readonly onRetry?: ((error: QuorateError, url: string) => void) | undefined;
+  /**
+   * Called when the position has moved and you have handled every entry up to it, also if the filter passes nothing. A
+   * promise is awaited.
+   */
+  readonly onPosition?: ((position: LogPosition) => unknown) | undefined;
+  /** Called once, when you have handled all that was in the log when the subscription began. A promise is awaited. */
+  readonly onCaughtUp?: ((position: LogPosition) => unknown) | undefined;
 }
 
 const OPTIONS = [
   'after',
   'history',
-  'types',
   'group',
-  'signal',
-  'timeoutMs',
-  'onRetry',
+  'onPosition',
+  'onCaughtUp',
+  ...ENTRY_FILTER,
+  ...RECONNECT_OPTIONS,
 ] satisfies (keyof SubscribeOptions)[];
 
-export interface SubscriptionParts extends Pick<
-  RequestsOptions,
-  'environment' | 'addresses' | 'headers'
-> {
-  /** Opens a stream. */
-  readonly messages: (address: StreamAddress) => AsyncGenerator<Message>;
+/** The entries of a log. Its `position` also advances past the entries that the filter excludes. */
+export type Subscription<Facts = OpenFact> = Feed<FollowedEntry<Facts>>;
+
+export interface SubscriptionParts extends StreamParts {
+  readonly requests: Pick<Requests, 'json'>;
 }
 
 /**
  * Yields log entries, and reconnects after transient errors.
- * @throws QuorateError `compacted` if the next entries were trimmed, or `diverged` if the log has a different history.
+ * @throws QuorateError `compacted` if the next entries were trimmed, `diverged` if the log has a different history, or
+ * the reason for which the group has ended.
  */
-export async function* followLog(
+export function followLog(parts: SubscriptionParts, options: SubscribeOptions): Subscription {
+  const filter = streamFilterQuery(options, parts.environment.clock.now());
+  const cursor = new LogCursor({ ...filter, group: options.group }, options);
+  return createFeed(readBatches(parts, cursor, options), new EntryTracker(cursor, options));
+}
+
+type Steps = readonly EntryStep[];
+
+async function* readBatches(
   parts: SubscriptionParts,
-  { signal = new AbortController().signal, ...options }: SubscribeOptions,
-): AsyncGenerator<FollowedEntry, never> {
+  cursor: LogCursor,
+  options: SubscribeOptions,
+): Batches<EntryStep> {
   checkOptions(options, OPTIONS);
-  const position = new Position(options);
-  const reconnects = new ReconnectPolicy(parts, options);
-  for (;;) {
-    const url = parts.addresses.current;
-    const headers = { ...parts.headers, ...position.headers };
-    const address = { url, path: position.path, headers, signal };
-    try {
-      yield* entriesFrom(parts.messages(address), { position, reconnects });
-      throw connectionEndedError(url);
-    } catch (error) {
-      reconnects.failed(url, error);
-    }
-    await sleep(parts.environment.clock, reconnects.pauseMs, signal);
-  }
+  const batches = followStream(parts, cursor, options);
+  for await (const steps of batches)
+    yield steps.some(({ item }) => item?.left_out) ? await complete(parts, steps, options) : steps;
 }
 
-interface SubscriptionState {
-  readonly position: Position;
-  readonly reconnects: ReconnectPolicy;
+async function complete(
+  { requests }: SubscriptionParts,
+  steps: Steps,
+  { signal }: SubscribeOptions,
+): Promise<Steps> {
+  const completed: EntryStep[] = [];
+  for (const step of steps)
+    completed.push(
+      step.item === undefined
+        ? step
+        : { ...step, item: await completeEntry(requests, step.item, { signal }) },
+    );
+  return completed;
 }
 
-async function* entriesFrom(
-  messages: AsyncIterable<Message>,
-  { position, reconnects }: SubscriptionState,
-): AsyncGenerator<FollowedEntry> {
-  for await (const message of messages) {
-    reconnects.served();
-    yield* position.take(message);
-    // The node may close the connection while the caller is busy. That time does not count toward the timeout.
-    reconnects.served();
-  }
-}
+class EntryTracker implements Tracker<EntryStep, LogPosition> {
+  readonly #cursor: LogCursor;
+  readonly #onPosition: SubscribeOptions['onPosition'];
+  #onCaughtUp: SubscribeOptions['onCaughtUp'];
+  #reported = '';
+  position: LogPosition | undefined;
 
-/** Tracks the subscriber's position in the log as messages arrive. */
-class Position {
-  readonly #query: Readonly<Record<string, string | undefined>>;
-  #after: number | 'head';
-  #history: string | undefined;
-
-  constructor({ after = 'head', history, types, group }: SubscribeOptions) {
-    this.#after = after;
-    this.#history = history;
-    this.#query = { type: types?.join(','), group };
+  constructor(cursor: LogCursor, { onPosition, onCaughtUp, ...start }: SubscribeOptions) {
+    this.position = startPosition(start);
+    this.#cursor = cursor;
+    this.#onPosition = onPosition;
+    this.#onCaughtUp = onCaughtUp;
   }
 
-  get path(): string {
-    return `/v1/stream${formatQuery({ ...this.#query, after: this.#after })}`;
+  taken({ position }: EntryStep): void {
+    this.position = position;
   }
 
-  /** The history is sent as a header, because nodes of the first release would reject it as a query parameter. */
-  get headers(): Readonly<Record<string, string>> {
-    const isCursor = this.#after !== 'head' && this.#history !== undefined;
-    return isCursor ? { 'quorate-history': this.#history as string } : {};
+  async handled({ position }: EntryStep): Promise<void> {
+    if (this.#onPosition !== undefined && this.#hasMoved(position))
+      await this.#onPosition(position);
+    if (this.#cursor.isCaughtUp(position)) await this.#reportCaughtUp(position);
   }
 
-  /**
-   * Advances the position and returns the entries in a message.
-   * @throws QuorateError if the message ends the subscription or this connection.
-   */
-  take(message: Message): readonly FollowedEntry[] {
-    if (message.kind === 'entries') return this.#entries(message as unknown as Entries);
-    const failure = failureIn(message);
-    if (failure !== undefined) throw failure;
-    this.#note(message);
-    return [];
+  #hasMoved({ index, history }: LogPosition): boolean {
+    const before = this.#reported;
+    this.#reported = `${index} ${String(history)}`;
+    return this.#reported !== before;
   }
 
-  #note(message: Message): void {
-    this.#after = positionIn(message) ?? this.#after;
-    this.#history = historyIn(message) ?? this.#history;
-  }
-
-  #entries({ prev, last, items }: Entries): readonly FollowedEntry[] {
-    if (prev !== this.#after)
-      throw new QuorateError({
-        code: 'unreachable',
-        detail: `entries ${String(this.#after)} to ${prev} were lost on the way`,
-      });
-    this.#after = last;
-    const history = this.#history;
-    return history === undefined ? items : items.map((item) => ({ ...item, history }));
-  }
-}
-
-interface Entries {
-  readonly prev: number;
-  readonly last: number;
-  readonly items: readonly LogEntry[];
-}
-
-/**
- * Maps the kinds of progress messages to the field that holds the position. The position also advances past filtered
- * entries.
- */
-const POSITION_FIELDS: Readonly<Record<string, string>> = {
-  subscribed: 'after',
-  progress: 'covered',
-};
-
-function positionIn(message: Message): number | undefined {
-  const place = POSITION_FIELDS[message.kind];
-  return place === undefined ? undefined : Number(message[place]);
-}
-
-/** Returns the history in a `subscribed` message. Nodes of the first release do not send it. */
-function historyIn({ kind, history }: Message): string | undefined {
-  return kind === 'subscribed' && typeof history === 'string' ? history : undefined;
-}
-
-const FAILURES: Readonly<Record<string, (message: Message) => QuorateError | undefined>> = {
-  compacted: (problem) =>
-    new QuorateError({
-      code: 'compacted',
-      detail: `entries after ${String(problem['requested'])} are no longer kept; the oldest is ${String(problem['oldest'])}`,
-      problem,
-    }),
-  diverged: (problem) =>
-    new QuorateError({ code: 'diverged', detail: divergenceIn(problem as Diverged), problem }),
-  error: ({ problem }) => parseProblem(problem),
-};
-
-interface Diverged extends Message {
-  readonly requested: number;
-  readonly head: number;
-  readonly history?: string;
-  readonly requested_history?: string;
-  readonly parted?: number;
-}
-
-function divergenceIn(found: Diverged): string {
-  const { requested, head, history, requested_history: former, parted } = found;
-  if (former === undefined)
-    return `this log ends at ${head}, before ${requested}: it is not the one you followed`;
-  const here = `this log is history ${history}, and you followed history ${former}`;
-  if (parted === undefined)
-    return `${here}, which is not known here; subscribe after entry 0, or follow only new entries`;
-  return (
-    `${here}, which parted from it after entry ${parted}: the log was restored from a copy, and the entries ` +
-    `${parted + 1} to ${requested} that you have are lost; undo their effects, and go on after entry ${parted}`
-  );
-}
-
-function failureIn(message: Message): QuorateError | undefined {
-  return FAILURES[message.kind]?.(message);
-}
-
-/** Decides whether and when a broken subscription reconnects. */
-class ReconnectPolicy {
-  readonly #parts: SubscriptionParts;
-  readonly #timeoutMs: Milliseconds;
-  readonly #onRetry: NonNullable<SubscribeOptions['onRetry']>;
-  readonly #backoff: Backoff;
-  #servedAt: Milliseconds;
-  pauseMs: Milliseconds = 0;
-
-  constructor(
-    parts: SubscriptionParts,
-    { timeoutMs = UNSERVED_MS_MAX, onRetry = () => undefined }: SubscribeOptions,
-  ) {
-    const { environment, addresses } = parts;
-    this.#parts = parts;
-    this.#timeoutMs = timeoutMs;
-    this.#onRetry = onRetry;
-    this.#backoff = new Backoff(environment, addresses.count);
-    this.#servedAt = environment.clock.monotonic();
-  }
-
-  served(): void {
-    this.#servedAt = this.#parts.environment.clock.monotonic();
-    this.#backoff.reset();
-  }
-
-  /**
-   * Records a failure and moves to the next address.
-   * @throws the error if it is not transient, or if the timeout has passed.
-   */
-  failed(url: string, error: unknown): void {
-    if (!isTransientError(error)) throw error;
-    const unserved = this.#parts.environment.clock.monotonic() - this.#servedAt;
-    if (unserved >= this.#timeoutMs) throw error;
-    this.#onRetry(error, url);
-    this.#parts.addresses.failOver(url);
-    this.pauseMs = this.#backoff.next(error);
+  #reportCaughtUp(position: LogPosition): unknown {
+    const onCaughtUp = this.#onCaughtUp;
+    this.#onCaughtUp = undefined;
+    return onCaughtUp?.(position);
   }
 }
