@@ -21,7 +21,7 @@ import type { LogOptions } from './sources/open-log.ts';
 import type { Exit } from '../terminal/exit.ts';
 import { parseNames } from '../terminal/arguments.ts';
 import { addSearchOptions } from './search-options.ts';
-import type { FollowOptions } from './follow.ts';
+import type { FollowOptions } from './follow-options.ts';
 
 const EVERY = Number.MAX_SAFE_INTEGER;
 /** Defaults of the boolean flags. */
@@ -91,8 +91,11 @@ function addStat(log: Command, invocation: Invocation, ends: ExitCallback): void
 function addFollow(log: Command, invocation: Invocation, ends: ExitCallback): void {
   addSearchOptions(addConnectionOptions(log.command('follow'), invocation))
     .description('print entries as they are committed, until you stop it')
-    .option('--type <list>', 'only these types, between commas; * matches anything', parseNames)
-    .option('--group <name>', 'the group whose log to follow (default: main)')
+    .option('--type <list>', 'only these commands, between commas; * matches anything', parseNames)
+    .option(
+      '--group <name>',
+      "the group whose log to follow, or 'job/*' for all job groups (default: main)",
+    )
     .option(
       '--after <index>',
       'start after this entry; 0 is the beginning (default: only new entries)',
@@ -106,7 +109,8 @@ function addFollow(log: Command, invocation: Invocation, ends: ExitCallback): vo
     .addHelpText(
       'after',
       formatExamples(
-        "quorate log follow --type '*_work'",
+        "quorate log follow --fact 'work_failed,lock_*'",
+        "quorate log follow --group 'job/*' --after 0",
         'quorate log follow --subject machine:gpu-4 --since 10m',
         'quorate log follow --after 0 --bookmark seen.txt -o ndjson >> entries.ndjson',
       ),
@@ -123,7 +127,7 @@ async function loadAndFollow(invocation: Invocation, options: FollowOptions): Pr
 function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void {
   addSearchOptions(addRangeOptions(addLogOptions(log.command('dump'), invocation)))
     .description('print entries with their outcomes')
-    .option('--type <list>', 'only these types, between commas; * matches anything', '*')
+    .option('--type <list>', 'only these commands, between commas; * matches anything', '*')
     .addOption(upTo('--limit <count>', 'at most this many entries', 'all'))
     .option('--raw', 'print the stored frames in hexadecimal')
     .addHelpText(
@@ -131,6 +135,7 @@ function addDump(log: Command, invocation: Invocation, ends: ExitCallback): void
       formatExamples(
         'quorate log dump --from 100 --limit 20',
         'quorate log dump --subject work:w1',
+        'quorate log dump --fact work_failed --since 1h',
         'quorate log dump --actor ann --since 2h',
         "quorate log dump --type '*_lock,claim_work' -o ndjson | jq .outcome",
       ),
@@ -191,7 +196,7 @@ function addReplay(log: Command, invocation: Invocation, ends: ExitCallback): vo
 }
 
 function addExport(log: Command, invocation: Invocation, ends: ExitCallback): void {
-  addRangeOptions(addLogOptions(log.command('export'), invocation))
+  addSearchOptions(addRangeOptions(addLogOptions(log.command('export'), invocation)))
     .description('copy the log, as lines of JSON or as stored bytes')
     .addOption(
       new Option('--format <format>', 'form of the copy').choices(EXPORT_FORMATS).default('ndjson'),

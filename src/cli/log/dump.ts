@@ -10,7 +10,7 @@ import { withRecords, type LogOptions } from './sources/open-log.ts';
 import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
 import { formatRow } from './entry-table.ts';
 import { formatDamage } from './findings.ts';
-import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
+import { assertTimeOrder, entryFilterOf, isSearch, type SearchFlags } from './search-options.ts';
 import { SearchProgress } from './search-progress.ts';
 import { narrowByTime, type Selection, selectEntries, timeFrom } from './selection.ts';
 import type { LogSource, Records } from './sources/source.ts';
@@ -78,9 +78,10 @@ class Dump {
   }
 
   async #searchNode({ client, call }: Service): Promise<void> {
-    const { to, type, limit, group } = this.#options;
+    const { to, type, limit, group, until } = this.#options;
     const search = {
-      ...searchFlagsOf(this.#options),
+      ...entryFilterOf(this.#options),
+      until,
       group,
       types: parseList(type),
       after: this.#cursor,
@@ -119,9 +120,9 @@ class Dump {
   }
 
   #format(entry: PrintedEntry): string {
-    const { output, subject } = this.#options;
+    const { output, subject, fact } = this.#options;
     return output === 'table'
-      ? formatRow(entry, { screen: this.#screen, subject, hasTerm: true })
+      ? formatRow(entry, { screen: this.#screen, subject, fact, hasTerm: true })
       : formatJson(entry);
   }
 

@@ -10,6 +10,10 @@ export interface TableOptions {
   readonly screen: Screen;
   /** The subjects that were searched for. */
   readonly subject?: readonly Subject[] | undefined;
+  /** The facts that were searched for. With them, a row names the facts of its entry. */
+  readonly fact?: readonly string[] | undefined;
+  /** The group of the entry, if the rows are of several. */
+  readonly group?: string | undefined;
   readonly hasTerm: boolean;
 }
 
@@ -19,21 +23,40 @@ const DATA_WIDTH_MIN = 20;
 
 export function formatRow(
   entry: PrintedEntry,
-  { screen, subject = [], hasTerm }: TableOptions,
+  { screen, subject = [], ...columns }: TableOptions,
 ): string {
-  const { index, term, at, type, actor = '-', data } = entry;
+  const { at, type, actor = '-', data } = entry;
   const start = [
-    String(index).padStart(9),
-    ...(hasTerm ? [String(term).padStart(4)] : []),
+    ...positionCells(entry, columns),
     screen.paint('dim', new Date(at).toISOString()),
     cell(type, 20),
     outcomeCell(entry, screen),
     cell(actor, 10),
     cell(describeSubjects(entry, subject), 22),
+    ...factCells(entry, columns),
   ].join('  ');
   const room = Math.max(DATA_WIDTH_MIN, screen.width - printedWidth(start) - 2);
   // Cut first, because escaping and measuring a megabyte is slow.
   return `${start}  ${truncateToWidth(escapeControls(JSON.stringify(data).slice(0, 8 * room)), room)}`;
+}
+
+function positionCells(
+  { index, term }: PrintedEntry,
+  { group, hasTerm }: Omit<TableOptions, 'screen'>,
+): readonly string[] {
+  return [
+    ...(group === undefined ? [] : [cell(group, 16)]),
+    String(index).padStart(9),
+    ...(hasTerm ? [String(term).padStart(4)] : []),
+  ];
+}
+
+function factCells(
+  { facts = [] }: PrintedEntry,
+  { fact }: Pick<TableOptions, 'fact'>,
+): readonly string[] {
+  const names = new Set(facts.map((found) => (found as { readonly type: string }).type));
+  return fact === undefined ? [] : [cell([...names].join(','), 16)];
 }
 
 function cell(text: string, width: number): string {

@@ -21,6 +21,8 @@ const MANIFEST = z.object({
   group: z.string(),
   format: z.enum(EXPORT_FORMATS),
   from: z.int(),
+  /** The options that select entries by their content, if there are any. */
+  filter: z.string().optional(),
   /** The index of the last entry in the file. */
   last: z.int(),
   /** SHA-256 of the last entry's frame. A resumed export uses it to check that it reads the same log. */

@@ -19,10 +19,11 @@ import {
 } from './export-file.ts';
 import { formatDamage } from './findings.ts';
 import { encodeRecord } from './sources/recorded-bytes.ts';
-import { selectEntries } from './selection.ts';
+import { assertTimeOrder, type SearchFlags } from './search-options.ts';
+import { narrowByTime, selectEntries } from './selection.ts';
 import type { LogSource } from './sources/source.ts';
 
-export interface ExportOptions extends LogOptions {
+export interface ExportOptions extends LogOptions, SearchFlags {
   readonly from: number;
   readonly to: number;
   readonly format: ExportFormat;
@@ -39,13 +40,21 @@ const ENCODINGS: Readonly<Record<ExportFormat, (seen: AuditEntry) => Uint8Array>
 /** Number of entries per write. */
 const PART_ENTRIES = 1_000;
 
-export function logExport(invocation: Invocation, options: ExportOptions): Promise<Exit> {
-  const { out } = options;
-  return withLog(invocation, options, (source) =>
-    out === undefined
+export async function logExport(invocation: Invocation, given: ExportOptions): Promise<Exit> {
+  assertTimeOrder(given);
+  const { out } = given;
+  return withLog(invocation, given, async (source) => {
+    const options = { ...given, ...(await narrowByTime(source.evidence, given)) };
+    return out === undefined
       ? toOutput(invocation.screen, source, options)
-      : toFile(invocation.screen, source, { ...options, out }),
-  );
+      : toFile(invocation.screen, source, { ...options, out });
+  });
+}
+
+/** Returns the options that select by content, as they are written. A time only narrows the range. */
+function filterText({ fact, subject, actor }: SearchFlags): string | undefined {
+  const given = Object.entries({ fact, subject, actor }).filter(([, value]) => value !== undefined);
+  return given.map(([name, value]) => `--${name} ${String(value)}`).join(' ') || undefined;
 }
 
 async function toOutput(screen: Screen, source: LogSource, options: ExportOptions): Promise<Exit> {
@@ -83,18 +92,31 @@ async function toFile(screen: Screen, source: LogSource, options: ToFile): Promi
   return run.exit;
 }
 
-function createExport({ evidence }: LogSource, { out, format, from }: ToFile): Promise<ExportFile> {
+function createExport({ evidence }: LogSource, options: ToFile): Promise<ExportFile> {
+  const { out, format, from } = options;
   const first = Math.max(from, evidence.first);
   const nothing = { last: first - 1, last_frame: '', bytes: 0, complete: false };
-  return ExportFile.create(out, { group: evidence.group.id, format, from: first, ...nothing });
+  return ExportFile.create(out, {
+    group: evidence.group.id,
+    format,
+    from: first,
+    filter: filterText(options),
+    ...nothing,
+  });
 }
 
-async function resumeExport(source: LogSource, { out, format }: ToFile): Promise<ExportFile> {
+async function resumeExport(source: LogSource, options: ToFile): Promise<ExportFile> {
+  const { out, format } = options;
   const manifest = await readManifest(out);
   if (manifest.format !== format)
     throw new CommandError(
       EXIT.usage,
       `${out} is in the format ${manifest.format}; add --format ${manifest.format}`,
+    );
+  if (manifest.filter !== filterText(options))
+    throw new CommandError(
+      EXIT.usage,
+      `${out} was exported with ${manifest.filter ?? 'no filter'}; resume it in the same way, or name another file`,
     );
   await assertSameLog(source, manifest, out);
   return ExportFile.resume(out, manifest);
@@ -127,12 +149,12 @@ class ExportReader {
   #damaged = 0;
   readonly #screen: Screen;
   readonly #source: LogSource;
-  readonly #to: number;
+  readonly #options: ExportOptions;
 
-  constructor(screen: Screen, source: LogSource, { to }: ExportOptions) {
+  constructor(screen: Screen, source: LogSource, options: ExportOptions) {
     this.#screen = screen;
     this.#source = source;
-    this.#to = to;
+    this.#options = options;
   }
 
   get exit(): Exit {
@@ -141,10 +163,11 @@ class ExportReader {
 
   /** Yields non-empty batches of intact entries, starting at index `from`. */
   async *parts(from: number): AsyncGenerator<readonly AuditEntry[]> {
-    const to = Math.min(this.#to, this.#source.evidence.last);
+    const to = Math.min(this.#options.to, this.#source.evidence.last);
     const course = createProgress(this.#screen, { what: 'exporting', from: from - 1, to });
     let part: AuditEntry[] = [];
     for await (const seen of selectEntries(this.#source.evidence, {
+      ...this.#options,
       from,
       to,
       type: '*',

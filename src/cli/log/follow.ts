@@ -2,67 +2,66 @@
  * `quorate log follow` prints entries as they are committed, until it is stopped. It reconnects after a lost
  * connection, to another node if necessary. With a bookmark file, the next run resumes after the last printed entry.
  */
-import { readFile, rename, writeFile } from 'node:fs/promises';
-import type { LogEntry, QuorateError } from '../../client/client.ts';
-import type { LogRange } from '../../client/calls/types.ts';
+import { escapeControls } from '../../base/terminal-text.ts';
+import {
+  type EntryFilter,
+  type FollowedEntry,
+  type LogEntry,
+  type LogPosition,
+  type LogRange,
+  QuorateError,
+} from '../../client/client.ts';
+import { startPosition } from '../../client/connection/position.ts';
+import { NodeTooOld } from '../../client/connection/reconnect.ts';
+import { JOB_GROUPS } from '../../client/events/job-groups.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
-import type { ConnectionFlags, OutputFlags } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
-import { escapeControls, formatJson } from '../../base/terminal-text.ts';
 import { withService, type Service } from '../terminal/connection.ts';
-import { formatRow, hasSubject } from './entry-table.ts';
-import { assertTimeOrder, isSearch, type SearchFlags, searchFlagsOf } from './search-options.ts';
+import { OutageNotes, runUntilStopped } from '../terminal/following.ts';
+import { Bookmark, LOG_BOOKMARK } from './bookmark.ts';
+import { hasSubject } from './entry-table.ts';
+import { followJobGroups } from './follow-job-groups.ts';
+import { type FollowOptions, printEntry } from './follow-options.ts';
+import { assertTimeOrder, entryFilterOf, isSearch, type SearchFlags } from './search-options.ts';
 import { SearchProgress } from './search-progress.ts';
-
-export interface FollowOptions extends ConnectionFlags, OutputFlags, SearchFlags {
-  readonly type?: readonly string[];
-  readonly group?: string;
-  /** The index to start after. If undefined, only new entries are printed. */
-  readonly after?: number;
-  /** The history id of the entry at `after`. */
-  readonly history?: string;
-  /** A file that stores the index and history id of the last printed entry. */
-  readonly bookmark?: string;
-}
-
-/** Minimum interval between bookmark writes. After a crash, the entries since the last write are printed again. */
-const BOOKMARK_MS = 250;
 
 export async function followLog(invocation: Invocation, options: FollowOptions): Promise<Exit> {
   assertTimeOrder(options);
-  const stop = new AbortController();
-  // The process exits after this command, so the listeners need not be removed.
-  for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => stop.abort());
-  try {
-    await withService(invocation, options, (service) => follow(service, options, stop.signal));
-  } catch (error) {
-    if (!stop.signal.aborted) throw error;
-  }
-  return EXIT.fine;
+  const follow = options.group === JOB_GROUPS ? followJobGroups : followGroup;
+  return runUntilStopped((signal) =>
+    withService(invocation, options, (service) => follow(service, options, signal)),
+  );
 }
 
-async function follow(
+async function followGroup(
   service: Service,
   options: FollowOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { client, call } = service;
-  const { group } = options;
+  const { client, call, screen } = service;
   // Fail fast if no node is reachable or the group does not exist.
-  const { applied } = await client.log.stats(group === undefined ? {} : { group }, call);
-  const bookmark = await Bookmark.open(options);
+  const { applied } = await client.log.stats({ group: options.group }, call);
+  const bookmark = await Bookmark.open(LOG_BOOKMARK, options.bookmark, startPosition(options));
   const follower = new Follower({ service, options, bookmark, signal, head: applied });
   try {
     await follower.run();
+  } catch (error) {
+    if (!isSealed(error)) throw error;
+    screen.printStderr(`${escapeControls(error.detail)}.`);
   } finally {
     await bookmark.save();
   }
 }
 
+/** A sealed log has been printed to its end, which is a success. */
+function isSealed(error: unknown): error is QuorateError {
+  return error instanceof QuorateError && error.code === 'sealed';
+}
+
 interface FollowerParts {
   readonly service: Service;
   readonly options: FollowOptions;
-  readonly bookmark: Bookmark;
+  readonly bookmark: Bookmark<LogPosition>;
   readonly signal: AbortSignal;
   /** The newest entry at the start. */
   readonly head: number;
@@ -75,11 +74,13 @@ const CHECK_MS = 100;
 class Follower {
   readonly #parts: FollowerParts;
   readonly #progress: SearchProgress;
-  /** Addresses whose `no-leader` error has been printed since the last entry. */
-  readonly #reported = new Set<string>();
+  readonly #notes: OutageNotes;
+  /** The index of the last printed entry. */
+  #printed = 0;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
+    this.#notes = new OutageNotes(parts.service.screen);
     this.#progress = new SearchProgress(parts.service.screen, parts.head);
   }
 
@@ -96,7 +97,7 @@ class Follower {
   /** Lets the node skip to the first match. A cursor with a history stays, because the stream has to check it. */
   async #findStart(): Promise<void> {
     const { options, bookmark } = this.#parts;
-    const { after, history } = bookmark.cursor;
+    const { index: after, history } = { ...bookmark.position };
     if (after === undefined && options.since === undefined) return this.#startAtHead();
     if (history === undefined) await this.#skipToMatch();
   }
@@ -126,10 +127,18 @@ class Follower {
 
   /** Streams until the time has passed, and then fetches what the stream has not delivered yet. */
   async #streamUntil(until: number): Promise<void> {
-    const { bookmark } = this.#parts;
     if (Date.now() < until) await this.#streamWhile(() => Date.now() < until + SETTLE_MS);
+    await this.#printRest();
+  }
+
+  async #printRest(): Promise<void> {
+    const { bookmark } = this.#parts;
+    const { history } = { ...bookmark.position };
     for await (const { items } of this.#search(1000))
-      for (const entry of items) await this.#take({ ...entry, history: bookmark.cursor.history });
+      for (const entry of items) {
+        await this.#print({ ...entry, ...(history && { history }) });
+        await bookmark.move({ index: entry.index, history });
+      }
   }
 
   async #streamWhile(isOpen: () => boolean): Promise<void> {
@@ -149,60 +158,78 @@ class Follower {
   #search(limit: number): AsyncGenerator<LogRange> {
     const { service, options, bookmark, signal } = this.#parts;
     const search = {
-      ...searchFlagsOf(options),
+      ...entryFilterOf(options),
+      until: options.until,
       group: options.group,
       types: options.type,
-      after: bookmark.cursor.after,
+      after: bookmark.position?.index,
       limit,
     };
     return service.client.log.searchPages(search, { ...service.call, signal });
   }
 
   async #stream(signal: AbortSignal): Promise<void> {
-    const { service, options, bookmark } = this.#parts;
-    const { group, type: types, until = Infinity } = options;
-    const onRetry = (error: QuorateError, url: string): void => this.#report(error, url);
-    for await (const entry of service.client.subscribe({
-      ...bookmark.cursor,
-      types,
-      group,
-      signal,
-      onRetry,
-    })) {
-      this.#reported.clear();
-      if (entry.at > until) return;
-      await this.#take(entry);
+    const { options } = this.#parts;
+    try {
+      await this.#subscribe(entryFilterOf(options), signal);
+    } catch (error) {
+      if (!(error instanceof NodeTooOld) || options.fact !== undefined) throw error;
+      // The stream of an older node filters only by type. `matches` does the rest.
+      await this.#subscribe({}, signal);
     }
   }
 
-  async #take(entry: LogEntry & BookmarkPosition): Promise<void> {
+  async #subscribe(filter: EntryFilter, signal: AbortSignal): Promise<void> {
+    const { options } = this.#parts;
+    for await (const entry of await this.#begin(filter, signal)) {
+      if (isLate(entry, options)) return;
+      if (matches(entry, options)) await this.#print(entry);
+    }
+  }
+
+  async #begin(filter: EntryFilter, signal: AbortSignal): Promise<AsyncIterable<FollowedEntry>> {
     const { service, options, bookmark } = this.#parts;
-    const whole = await this.#withSubjects(entry);
-    if (matches(whole, options)) {
-      this.#progress.clear();
-      const { screen } = service;
-      const line =
-        options.output === 'table'
-          ? formatRow(whole, { screen, subject: options.subject, hasTerm: false })
-          : formatJson(entry);
-      await screen.write(`${line}\n`);
-    } else this.#progress.at(entry.index);
-    await bookmark.move(entry);
+    const { group, type: types } = options;
+    const { index: after, history } = { ...bookmark.position };
+    const entries = service.client.subscribe({
+      ...filter,
+      after,
+      history,
+      types,
+      group,
+      signal,
+      onRetry: this.#notes.onRetry,
+      onPosition: (position) => this.#advance(position),
+      onCaughtUp: ({ index }) => this.#note(`Caught up at entry ${index}.`),
+    });
+    await entries.begin();
+    this.#note(
+      `Following ${escapeControls(group ?? 'main')} after entry ${entries.position?.index}.`,
+    );
+    return entries;
   }
 
-  /** A stream shortens long entries. Fetches the complete entry if its subjects decide whether it is printed. */
-  async #withSubjects(entry: LogEntry): Promise<LogEntry> {
+  #advance(position: LogPosition): Promise<void> {
+    this.#notes.served();
+    if (position.index !== this.#printed) this.#progress.at(position.index);
+    return this.#parts.bookmark.move(position);
+  }
+
+  #note(text: string): void {
+    this.#progress.clear();
+    this.#parts.service.screen.printStderr(text);
+  }
+
+  #print(entry: FollowedEntry): Promise<void> {
     const { service, options } = this.#parts;
-    if (entry.left_out === undefined || options.subject === undefined) return entry;
-    const reading = { ...service.call, minIndex: entry.index };
-    return (await service.client.log.get(entry.index, { group: options.group }, reading)) ?? entry;
+    this.#progress.clear();
+    this.#printed = entry.index;
+    return printEntry(service.screen, options, entry);
   }
+}
 
-  #report({ code, detail }: QuorateError, url: string): void {
-    if (code !== 'no-leader' || this.#reported.has(url)) return;
-    this.#reported.add(url);
-    this.#parts.service.screen.printStderr(`${url}: ${escapeControls(detail)}. Trying again.`);
-  }
+function isLate({ at }: LogEntry, { until = Infinity }: SearchFlags): boolean {
+  return at > until;
 }
 
 function matches(entry: LogEntry, { subject, actor, since }: SearchFlags): boolean {
@@ -211,76 +238,4 @@ function matches(entry: LogEntry, { subject, actor, since }: SearchFlags): boole
     [undefined, entry.actor].includes(actor),
     subject === undefined || hasSubject(entry, subject),
   ].every(Boolean);
-}
-
-/** The position of a printed entry. */
-interface BookmarkPosition {
-  readonly index: number;
-  readonly history?: string | undefined;
-}
-
-/**
- * Stores the position in a file, as index and history id (`1234 7d0c…`), or as the index alone if the history is
- * unknown.
- */
-class Bookmark {
-  readonly #path: string | undefined;
-  #place: BookmarkPosition | undefined;
-  #savedAt = 0;
-  #saved: BookmarkPosition | undefined;
-
-  private constructor(path: string | undefined, place: BookmarkPosition | undefined) {
-    this.#path = path;
-    this.#place = place;
-    this.#saved = place;
-  }
-
-  /** Loads the bookmark. A stored position takes precedence over `--after`, which applies only to the first run. */
-  static async open({ bookmark, after: index, history }: FollowOptions): Promise<Bookmark> {
-    const kept = bookmark === undefined ? undefined : await readBookmark(bookmark);
-    const first = index === undefined ? undefined : { index, history };
-    return new Bookmark(bookmark, kept ?? first);
-  }
-
-  /** The position to subscribe from. Without an index, the subscription delivers only new entries. */
-  get cursor(): { readonly after: number | undefined; readonly history: string | undefined } {
-    return { after: this.#place?.index, history: this.#place?.history };
-  }
-
-  async move(place: BookmarkPosition): Promise<void> {
-    this.#place = place;
-    if (performance.now() - this.#savedAt >= BOOKMARK_MS) await this.save();
-  }
-
-  async save(): Promise<void> {
-    if (this.#path === undefined || this.#place === this.#saved) return;
-    const partial = `${this.#path}.partial`;
-    await writeFile(partial, `${textOf(this.#place)}\n`).catch((error: Error) => {
-      throw new CommandError(
-        EXIT.usage,
-        `--bookmark ${this.#path} cannot be written: ${error.message}; check its directory and permissions`,
-      );
-    });
-    await rename(partial, this.#path);
-    this.#saved = this.#place;
-    this.#savedAt = performance.now();
-  }
-}
-
-function textOf(place: BookmarkPosition | undefined): string {
-  return [place?.index, place?.history].filter((part) => part !== undefined).join(' ');
-}
-
-async function readBookmark(path: string): Promise<BookmarkPosition | undefined> {
-  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw new CommandError(
-      EXIT.usage,
-      `${path} cannot be read: ${error.message}; check the path and its permissions`,
-    );
-  });
-  if (text === undefined) return undefined;
-  const [, index, history] = /^(\d{1,15})(?: (\S{1,300}))?$/.exec(text.trim()) ?? [];
-  if (index !== undefined) return { index: Number(index), history };
-  throw new CommandError(EXIT.usage, `${path} is no bookmark; name a new file, or delete it`);
 }

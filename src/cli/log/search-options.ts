@@ -1,10 +1,14 @@
-/** The options by which `log dump` and `log follow` search. */
+/** The options by which `log dump`, `log export` and `log follow` search. */
 import { type Command, InvalidArgumentError } from 'commander';
 import { parseSubjects, type Subject, SUBJECT_KINDS, SUBJECT_SYNTAX } from '../../base/subject.ts';
+import type { EntryFilter } from '../../client/client.ts';
+import { parseNames } from '../terminal/arguments.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import { parsePastTime } from '../terminal/time-argument.ts';
 
 export interface SearchFlags {
+  /** Names of facts, with `*` as a wildcard. */
+  readonly fact?: readonly string[] | undefined;
   readonly subject?: readonly Subject[] | undefined;
   readonly actor?: string | undefined;
   /** In ms since the epoch, like `until`. Both are inclusive. */
@@ -14,6 +18,11 @@ export interface SearchFlags {
 
 export function addSearchOptions(command: Command): Command {
   return command
+    .option(
+      '--fact <list>',
+      'only entries with one of these facts, such as work_failed; * matches anything',
+      parseNames,
+    )
     .option(
       '--subject <list>',
       `only entries about these, each as kind:id; kinds: ${SUBJECT_KINDS.join(', ')}`,
@@ -34,12 +43,13 @@ function readSubjects(text: string): readonly Subject[] {
   throw new InvalidArgumentError(`write ${SUBJECT_SYNTAX}.`);
 }
 
-export function searchFlagsOf({ subject, actor, since, until }: SearchFlags): SearchFlags {
-  return { subject, actor, since, until };
+export function entryFilterOf({ fact, subject, actor, since }: SearchFlags): EntryFilter {
+  // The node checks the names.
+  return { facts: fact as EntryFilter['facts'], subject, actor, since };
 }
 
-export function isSearch(flags: SearchFlags): boolean {
-  return Object.values(searchFlagsOf(flags)).some((value) => value !== undefined);
+export function isSearch({ fact, subject, actor, since, until }: SearchFlags): boolean {
+  return [fact, subject, actor, since, until].some((value) => value !== undefined);
 }
 
 /** @throws CommandError if no time is between `--since` and `--until`. */

@@ -1,15 +1,15 @@
-/** Selects entries by index range, time, type, subject, actor and count. */
+/** Selects entries by index range, time, type, fact, subject, actor and count. */
+import type { z } from 'zod';
 import { findFirst } from '../../base/binary-search.ts';
-import { decodeEntry } from '../../log/format/command.ts';
 import type { AuditRecord } from '../../log/format/audit-record.ts';
 import { timestampOf } from '../../log/format/frame.ts';
 import type { Progress } from '../../projections/history/audit-source.ts';
-import { createEntryMatcher } from '../../projections/history/entry-matcher.ts';
+import { createEntryMatcher, type EntryCriteria } from '../../projections/history/entry-matcher.ts';
 import { CommandError, EXIT } from '../terminal/exit.ts';
 import type { SearchFlags } from './search-options.ts';
 import type { Records } from './sources/source.ts';
 
-export interface Selection extends Pick<SearchFlags, 'subject' | 'actor'> {
+export interface Selection extends Pick<SearchFlags, 'fact' | 'subject' | 'actor'> {
   readonly from: number;
   readonly to: number;
   /** A comma-separated list of entry types, with `*` as a wildcard. */
@@ -39,7 +39,7 @@ export async function* selectEntries(
 /** Returns the range that is left of `from` and `to` between two times. */
 export async function narrowByTime(
   evidence: Records,
-  { from, to, since, until }: Selection & SearchFlags,
+  { from, to, since, until }: Pick<Selection, 'from' | 'to'> & SearchFlags,
 ): Promise<Pick<Selection, 'from' | 'to'>> {
   const firstAfter = (time: number): Promise<number> =>
     findFirst(
@@ -64,22 +64,31 @@ export async function timeFrom(evidence: Records, index: number): Promise<number
 
 async function createFilter({
   type,
+  fact,
   subject: subjects,
   actor,
 }: Selection): Promise<(seen: AuditRecord) => boolean> {
-  const hasType = await createTypeFilter(type);
-  const matches = createEntryMatcher({ subjects, actor });
-  return (seen) => seen.kind === 'damage' || (matches(seen) && hasType(seen.frame));
+  const names = { type: await parseTypes(type), facts: await parseFacts(fact) };
+  const matches = createEntryMatcher({ ...names, subjects, actor });
+  return (seen) => seen.kind === 'damage' || matches(seen);
 }
 
 const ANYTHING = '*';
 
-async function createTypeFilter(list: string): Promise<(frame: Buffer) => boolean> {
-  if (list === ANYTHING) return () => true;
-  // The filter loads all rules, to check that each pattern matches a command.
+// These two filters load all rules, to check that each pattern matches a name.
+async function parseTypes(list: string): Promise<EntryCriteria['type']> {
+  if (list === ANYTHING) return undefined;
   const { TYPE_FILTER } = await import('../../api/validation/type-filter.ts');
-  const filter = TYPE_FILTER.safeParse(list);
-  if (!filter.success)
-    throw new CommandError(EXIT.usage, `--type: ${filter.error.issues[0]?.message}`);
-  return (frame) => filter.data.matches(decodeEntry(frame).type);
+  return valueOf('--type', TYPE_FILTER.safeParse(list)).matches;
+}
+
+async function parseFacts(patterns: Selection['fact']): Promise<EntryCriteria['facts']> {
+  if (patterns === undefined) return undefined;
+  const { FACT_FILTER } = await import('../../api/validation/fact-filter.ts');
+  return valueOf('--fact', FACT_FILTER.safeParse(patterns.join(',')));
+}
+
+function valueOf<Value>(option: string, parsed: z.ZodSafeParseResult<Value>): Value {
+  if (parsed.success) return parsed.data;
+  throw new CommandError(EXIT.usage, `${option}: ${parsed.error.issues[0]?.message}`);
 }

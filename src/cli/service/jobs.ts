@@ -13,19 +13,15 @@ import type { Invocation } from '../terminal/screen.ts';
 import { formatRelativeTime, formatNumber } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
-import {
-  formatFields,
-  listCall,
-  listReport,
-  type ListFlags,
-  addListOptions,
-} from '../terminal/listing.ts';
+import { formatFields, addListOptions } from '../terminal/listing.ts';
+import { setListAction, type WatchableList } from '../terminal/watchable-list.ts';
 import {
   writeCall,
   addWriteOptions,
   type WriteFlags,
   writeReport,
 } from '../terminal/write-options.ts';
+import { addStatsCommand } from './job-stats.ts';
 
 /** The job statuses of the API. */
 const STATUSES = [
@@ -43,7 +39,13 @@ const STATUSES = [
 
 export function addJobCommands(program: Command, invocation: Invocation, ends: ExitCallback): void {
   const jobs = program.command('jobs');
-  for (const declare of [addReadCommands, addSubmitCommands, addCancelCommand, addClaimCommands])
+  for (const declare of [
+    addReadCommands,
+    addStatsCommand,
+    addSubmitCommands,
+    addCancelCommand,
+    addClaimCommands,
+  ])
     declare(jobs, { invocation, ends });
   for (const command of jobs.commands)
     command.option('--group <name>', 'the group that has the job, such as job/7; by default main');
@@ -58,7 +60,7 @@ function addReadCommands(jobs: Command, surroundings: CommandContext): void {
     .description('list jobs')
     .addOption(new Option('--status <status>', 'only jobs in this status').choices(STATUSES))
     .addHelpText('after', formatExamples('quorate jobs list --status running'));
-  setServiceAction(list, surroundings, listJobs);
+  setListAction(list, surroundings, listJobs);
   const show = jobs
     .command('show')
     .description('show a job, with its leader and its manager in each datacenter')
@@ -69,7 +71,7 @@ function addReadCommands(jobs: Command, surroundings: CommandContext): void {
     .description('list the managers of jobs in each datacenter (the DC-manager map)')
     .option('--job <job-id>', 'only managers of this job')
     .addHelpText('after', formatExamples('quorate jobs managers --job load-test-7'));
-  setServiceAction(managers, surroundings, listManagers);
+  setListAction(managers, surroundings, listManagers);
 }
 
 function addSubmitCommands(jobs: Command, surroundings: CommandContext): void {
@@ -153,29 +155,27 @@ function addClaimCommands(jobs: Command, surroundings: CommandContext): void {
   setServiceAction(manage, surroundings, manageJob);
 }
 
-type JobListFlags = ListFlags & GroupFlags & { readonly status?: Job['status'] };
+type JobListFlags = GroupFlags & { readonly status?: Job['status'] };
 
-function listJobs(service: Service, options: JobListFlags): Promise<Report> {
-  const which = options.status === undefined ? {} : { status: options.status };
-  return listReport(
-    service,
-    service.client.jobs.in(options.group).each(which, listCall(service, options)),
-    options,
-    {
-      none: 'there are no such jobs',
-      titles: ['JOB', 'STATUS', 'LEADER', 'DATACENTERS', 'COMPLETED', 'FAILED', 'CREATED'],
-      alignments: ['left', 'left', 'left', 'left', 'right', 'right'],
-      row: (job) => [
-        job.job_id,
-        job.status,
-        job.leader?.leader_id ?? '-',
-        datacentersOf(job),
-        formatNumber(job.total_completed),
-        formatNumber(job.total_failed),
-        formatRelativeTime(job.created_at, service.now),
-      ],
-    },
-  );
+function listJobs(service: Service, { status, group }: JobListFlags): WatchableList<Job> {
+  const which = status === undefined ? {} : { status };
+  const jobs = service.client.jobs.in(group);
+  return {
+    each: (options) => jobs.each(which, options),
+    watch: (options) => jobs.watch(which, options),
+    none: 'there are no such jobs',
+    titles: ['JOB', 'STATUS', 'LEADER', 'DATACENTERS', 'COMPLETED', 'FAILED', 'CREATED'],
+    alignments: ['left', 'left', 'left', 'left', 'right', 'right'],
+    row: (job) => [
+      job.job_id,
+      job.status,
+      job.leader?.leader_id ?? '-',
+      datacentersOf(job),
+      formatNumber(job.total_completed),
+      formatNumber(job.total_failed),
+      formatRelativeTime(job.created_at, service.now),
+    ],
+  };
 }
 
 /** Formats a job's datacenters with their managers, such as `east: manager-1, west: -`. */
@@ -229,13 +229,14 @@ function resultOf({ aggregate: { status, decided_by } }: Job): string | undefine
 
 function listManagers(
   service: Service,
-  options: ListFlags & GroupFlags & { readonly job?: string },
-): Promise<Report> {
-  const which = options.job === undefined ? {} : { job: options.job };
-  const managers = service.client.jobs
-    .in(options.group)
-    .managers(which, listCall(service, options));
-  return listReport<DcManager>(service, managers, options, {
+  { job, group }: GroupFlags & { readonly job?: string },
+): WatchableList<DcManager> {
+  const which = job === undefined ? {} : { job };
+  const jobs = service.client.jobs.in(group);
+  return {
+    each: (options) => jobs.managers(which, options),
+    watch: (options) => jobs.watchManagers(which, options),
+    keyCells: (key) => key.split(/\/(?=[^/]*$)/),
     none: 'no job has a manager',
     titles: ['JOB', 'DATACENTER', 'MANAGER', 'ADDRESS', 'FENCING TOKEN', 'SINCE'],
     alignments: ['left', 'left', 'left', 'left', 'right'],
@@ -247,7 +248,7 @@ function listManagers(
       String(place.token),
       formatRelativeTime(place.claimed_at, service.now),
     ],
-  });
+  };
 }
 
 type SubmitFlags = WriteFlags &

@@ -14,13 +14,8 @@ import {
 import type { Report } from '../terminal/report.ts';
 import { escapeControls } from '../../base/terminal-text.ts';
 import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
-import {
-  formatFields,
-  listCall,
-  listReport,
-  type ListFlags,
-  addListOptions,
-} from '../terminal/listing.ts';
+import { formatFields, addListOptions } from '../terminal/listing.ts';
+import { setListAction, type WatchableList } from '../terminal/watchable-list.ts';
 import {
   writeCall,
   addWriteOptions,
@@ -47,15 +42,16 @@ function addList(nodes: Command, surroundings: CommandContext): void {
     .description('list the nodes; `quorate nodes` alone does the same')
     .addOption(new Option('--state <state>', 'only nodes in this state').choices(STATES))
     .addHelpText('after', formatExamples('quorate nodes', 'quorate nodes list --state dead'));
-  setServiceAction(list, surroundings, listNodes);
+  setListAction(list, surroundings, listNodes);
 }
 
-type NodeListFlags = ListFlags & { readonly state?: FleetNode['state'] };
+type NodeListFlags = { readonly state?: FleetNode['state'] };
 
-function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
-  const which = options.state === undefined ? {} : { state: options.state };
-  const items = service.client.nodes.each(which, listCall(service, options));
-  return listReport(service, items, options, {
+function listNodes(service: Service, { state }: NodeListFlags): WatchableList<ListedNode> {
+  const which = state === undefined ? {} : { state };
+  return {
+    each: (options) => service.client.nodes.each(which, options),
+    watch: (options) => service.client.nodes.watch(which, options),
     none: 'there are no such nodes',
     titles: [
       'NODE',
@@ -93,7 +89,7 @@ function listNodes(service: Service, options: NodeListFlags): Promise<Report> {
         node.version ?? '-',
       ];
     },
-  });
+  };
 }
 
 /** Formats the CPU and memory load from the last heartbeat. */

@@ -8,7 +8,8 @@ import { EXIT } from '../terminal/exit.ts';
 import { formatColumns, formatRelativeTime, formatNumber } from '../terminal/layout.ts';
 import type { Report } from '../terminal/report.ts';
 import { setServiceAction, type Service, type CommandContext } from '../terminal/connection.ts';
-import { listCall, listReport, type ListFlags, addListOptions } from '../terminal/listing.ts';
+import { addListOptions } from '../terminal/listing.ts';
+import { setListAction, type WatchableList } from '../terminal/watchable-list.ts';
 import {
   writeCall,
   addWriteOptions,
@@ -30,7 +31,7 @@ function addQueues(program: Command, surroundings: CommandContext): void {
   const list = addListOptions(queues.command('list'))
     .description('list queues with their contents')
     .addHelpText('after', formatExamples('quorate queues list'));
-  setServiceAction(list, surroundings, listQueues);
+  setListAction(list, surroundings, listQueues);
   const pause = addWriteOptions(queues.command('pause'))
     .description('stop handing out work of a queue; work can still be added')
     .argument('<queue>')
@@ -43,8 +44,10 @@ function addQueues(program: Command, surroundings: CommandContext): void {
   setServiceAction(resume, surroundings, resumeQueue);
 }
 
-function listQueues(service: Service, options: ListFlags): Promise<Report> {
-  return listReport(service, service.client.queues.each(listCall(service, options)), options, {
+function listQueues({ client }: Service): WatchableList<Queue> {
+  return {
+    each: (options) => client.queues.each(options),
+    watch: (options) => client.queues.watch(options),
     none: 'there are no queues yet',
     titles: ['QUEUE', 'STATE', 'WAITING', 'CLAIMED', 'RUNNING', 'COMPLETED', 'FAILED', 'DEAD'],
     alignments: ['left', 'left', 'right', 'right', 'right', 'right', 'right', 'right'],
@@ -54,7 +57,7 @@ function listQueues(service: Service, options: ListFlags): Promise<Report> {
       ...[queue.waiting, queue.by_status.claimed, queue.by_status.running].map(formatNumber),
       ...[queue.totals.completed, queue.totals.failed, queue.totals.dead].map(formatNumber),
     ],
-  });
+  };
 }
 
 function stateOf({ paused, level }: Queue): string {
@@ -78,7 +81,7 @@ function addLocks(program: Command, surroundings: CommandContext): void {
     .description('list the locks that are not free')
     .option('--owner <name>', 'only locks of this owner')
     .addHelpText('after', formatExamples('quorate locks list --owner deploy'));
-  setServiceAction(list, surroundings, listLocks);
+  setListAction(list, surroundings, listLocks);
   const show = locks
     .command('show')
     .description('show the holder of a lock, and all who wait for it')
@@ -122,20 +125,16 @@ interface OwnerFlags {
   readonly owner: string;
 }
 
-function listLocks(service: Service, options: ListFlags & Partial<OwnerFlags>): Promise<Report> {
-  const { owner } = options;
+function listLocks(service: Service, { owner }: Partial<OwnerFlags>): WatchableList<Lock> {
   const which = owner === undefined ? {} : { owner };
-  return listReport(
-    service,
-    service.client.locks.each(which, listCall(service, options)),
-    options,
-    {
-      none: 'all locks are free',
-      titles: ['LOCK', 'OWNER', 'FENCING TOKEN', 'HELD UNTIL', 'WAITING'],
-      alignments: ['left', 'left', 'right'],
-      row: (lock) => [...lockCells(lock, service.now), summarizeLine(lock)],
-    },
-  );
+  return {
+    each: (options) => service.client.locks.each(which, options),
+    watch: (options) => service.client.locks.watch(which, options),
+    none: 'all locks are free',
+    titles: ['LOCK', 'OWNER', 'FENCING TOKEN', 'HELD UNTIL', 'WAITING'],
+    alignments: ['left', 'left', 'right'],
+    row: (lock) => [...lockCells(lock, service.now), summarizeLine(lock)],
+  };
 }
 
 function summarizeLine({ waiting = 0, waiters = [] }: Lock): string {
@@ -217,19 +216,22 @@ function addAssignments(program: Command, surroundings: CommandContext): void {
     .addOption(new Option('--status <status>', 'only jobs in this status').choices(STATUSES))
     .option('--node <name>', 'only jobs of this node')
     .addHelpText('after', formatExamples('quorate assignments --status running'));
-  setServiceAction(command, surroundings, listAssignments);
+  setListAction(command, surroundings, listAssignments);
 }
 
-type AssignmentListFlags = ListFlags & {
+interface AssignmentFlags {
   readonly node?: string;
   readonly status?: Assignment['status'];
-};
+}
 
-function listAssignments(service: Service, options: AssignmentListFlags): Promise<Report> {
-  const { node, status } = options;
+function listAssignments(
+  service: Service,
+  { node, status }: AssignmentFlags,
+): WatchableList<Assignment> {
   const which = { ...(node !== undefined && { node }), ...(status !== undefined && { status }) };
-  const items = service.client.assignments.each(which, listCall(service, options));
-  return listReport(service, items, options, {
+  return {
+    each: (options) => service.client.assignments.each(which, options),
+    watch: (options) => service.client.assignments.watch(which, options),
     none: 'there are no such assignments',
     titles: ['JOB', 'STATUS', 'NODE', 'TYPE', 'FENCING TOKEN', 'ASSIGNED', 'MOVED'],
     alignments: ['left', 'left', 'left', 'left', 'right', 'left', 'right'],
@@ -242,5 +244,5 @@ function listAssignments(service: Service, options: AssignmentListFlags): Promis
       formatRelativeTime(job.assigned_at, service.now),
       `${job.reassigned_count} times`,
     ],
-  });
+  };
 }

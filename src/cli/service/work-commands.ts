@@ -10,6 +10,7 @@ import { type ExitCallback, formatExamples } from '../terminal/declare.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { setServiceAction, type CommandContext } from '../terminal/connection.ts';
 import { addListOptions } from '../terminal/listing.ts';
+import { setListAction } from '../terminal/watchable-list.ts';
 import { addLogsCommand } from './logs-command.ts';
 import { addResourceOptions } from './resource-options.ts';
 import { declareAdd } from './work-add.ts';
@@ -100,9 +101,10 @@ function list(work: Command, surroundings: CommandContext): void {
         'quorate work list --status running',
         'quorate work list --status failed,cancelled --prefix sweep- --newest',
         'quorate work list --holder gpu-7 -o json',
+        'quorate work list --status failed --watch',
       ),
     );
-  setServiceAction(some, surroundings, listWork);
+  setListAction(some, surroundings, listWork);
   const show = work
     .command('show')
     .description('show everything about an item')

@@ -2,6 +2,7 @@
 import type { WorkListing } from '../../client/calls/work-bulk.ts';
 import {
   type ClaimedWork,
+  type ListOptions,
   QuorateError,
   type WorkItem,
   type WriteOptions,
@@ -14,7 +15,8 @@ import { formatColumns, formatDuration, formatRelativeTime } from '../terminal/l
 import type { Report } from '../terminal/report.ts';
 import { escapeControls } from '../../base/terminal-text.ts';
 import type { Service } from '../terminal/connection.ts';
-import { formatFields, listCall, listReport, type ListFlags } from '../terminal/listing.ts';
+import { formatFields } from '../terminal/listing.ts';
+import type { WatchableList } from '../terminal/watchable-list.ts';
 import { factText, writeCall, type WriteFlags, writeReport } from '../terminal/write-options.ts';
 import type { ResourceFlags } from './resource-options.ts';
 import { type BulkFlags, changeInBulk, namesOne } from './work-bulk.ts';
@@ -173,13 +175,14 @@ export async function retryWork(
   return singleReport(data, `retry ${work_id}`, `${work_id} is ${status} again`);
 }
 
-export interface WorkListFlags extends ListFlags, FilterFlags {
+export interface WorkListFlags extends FilterFlags {
   readonly newest?: true;
 }
 
-export function listWork(service: Service, options: WorkListFlags): Promise<Report> {
-  const items = eachItem(service, options);
-  return listReport(service, items, options, {
+export function listWork(service: Service, flags: WorkListFlags): WatchableList<WorkItem> {
+  return {
+    each: (options) => eachItem(service, flags, options),
+    watch: (options) => service.client.work.watch(selectionOf(flags), options),
     none: 'there is no such work',
     titles: [
       'WORK',
@@ -204,13 +207,16 @@ export function listWork(service: Service, options: WorkListFlags): Promise<Repo
       formatRelativeTime(item.added_at, service.now),
       formatProgress(item),
     ],
-  });
+  };
 }
 
-async function* eachItem(service: Service, flags: WorkListFlags): AsyncGenerator<WorkItem> {
+async function* eachItem(
+  service: Service,
+  flags: WorkListFlags,
+  options: ListOptions,
+): AsyncGenerator<WorkItem> {
   const which = listingOf(flags);
-  const each = (listing: WorkListing) =>
-    service.client.work.each(listing, listCall(service, flags));
+  const each = (listing: WorkListing) => service.client.work.each(listing, options);
   try {
     yield* each(which);
   } catch (error) {

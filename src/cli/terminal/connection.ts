@@ -12,7 +12,7 @@ import { assert } from '../../base/assert.ts';
 import type { Milliseconds } from '../../base/time.ts';
 import { type Problem, type ProblemCode, PROBLEMS } from '../../api/wire/problem.ts';
 import { fetchDirectly } from './direct-fetch.ts';
-import { CommandError, EXIT } from './exit.ts';
+import { CommandError, EXIT, type Exit } from './exit.ts';
 import {
   type ConnectionFlags,
   addConnectionOptions,
@@ -50,13 +50,17 @@ export interface CommandContext {
 export function setServiceAction<Options, Words extends readonly unknown[] = []>(
   command: Command,
   { invocation, ends }: CommandContext,
-  act: (service: Service, options: Options & ConnectionFlags, ...words: Words) => Promise<Report>,
+  act: (
+    service: Service,
+    options: Options & ConnectionFlags,
+    ...words: Words
+  ) => Promise<Report | Exit>,
 ): Command {
   return addConnectionOptions(addPastOptions(command), invocation).action(() => {
     const options = command.opts<Options & ConnectionFlags & OutputFlags & PastFlags>();
     // The cast is safe because commander has parsed the arguments as declared.
     const words = command.processedArgs as unknown as Words;
-    const run = (service: Service): Promise<Report> => act(service, options, ...words);
+    const run = (service: Service) => act(service, options, ...words);
     const report = wantsPast(command)
       ? withServiceOrDirectory(invocation, options, (service) => inPast(service, options, run))
       : withService(invocation, options, run);

@@ -66,12 +66,14 @@ export function outputOption(): Option {
   return new Option('-o, --output <form>', 'output format').choices(FORMATS).default('table');
 }
 
+/** @param report an exit code instead, if the command has printed its result itself */
 export async function awaitAndPrint(
   { screen }: Invocation,
   { output }: OutputFlags,
-  report: Promise<Report>,
+  report: Promise<Report | Exit>,
 ): Promise<Exit> {
-  return printReport(screen, await report, output);
+  const result = await report;
+  return typeof result === 'number' ? result : printReport(screen, result, output);
 }
 
 /** Formats the examples section at the end of a help text. */

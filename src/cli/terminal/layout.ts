@@ -15,10 +15,11 @@ function pad(text: string, width: number, alignment: Alignment): string {
 export function formatColumns(
   rows: readonly (readonly string[])[],
   alignments: readonly Alignment[] = [],
+  widthsMin: readonly number[] = [],
 ): readonly string[] {
   const count = Math.max(0, ...rows.map((row) => row.length));
   const widths = Array.from({ length: count }, (_, at) =>
-    Math.max(...rows.map((row) => printedWidth(row[at] ?? ''))),
+    Math.max(widthsMin[at] ?? 0, ...rows.map((row) => printedWidth(row[at] ?? ''))),
   );
   return rows.map((row) =>
     row

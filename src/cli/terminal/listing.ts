@@ -18,9 +18,9 @@ const LIMIT_DEFAULT = 50;
 /** Maximum number of items per response. */
 const PAGE_MAX = 1000;
 
-export function addListOptions(command: Command): Command {
+export function addListOptions(command: Command, limit = LIMIT_DEFAULT): Command {
   return command
-    .option('--limit <count>', 'at most this many items', integerParser(1), LIMIT_DEFAULT)
+    .option('--limit <count>', 'at most this many items', integerParser(1), limit)
     .option('--local', 'answer from what this node knows, even if there is no leader');
 }
 
@@ -34,6 +34,8 @@ export interface Table<Item> {
   readonly titles: readonly string[];
   /** Returns the cells of an item as plain text. `listReport` escapes their control characters. */
   readonly row: (item: Item) => readonly string[];
+  /** Returns the first cells of a removed item. Default: its key. */
+  readonly keyCells?: (key: string) => readonly string[];
   readonly alignments?: readonly Alignment[];
   /** The message to print for an empty list. */
   readonly none: string;

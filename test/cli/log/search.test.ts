@@ -150,7 +150,7 @@ test('log follow ends by itself at --until', async () => {
   expect(printed((await quorate([...words, '--until', soon])).out)).toEqual([3, 6]);
 });
 
-test('log follow prints old and new matches, also of an entry that the stream shortens', async () => {
+test('log follow prints old and new matches, and a large entry complete', async () => {
   const following = runWith(
     { QUORATE_URL: url },
     'log',
@@ -173,9 +173,10 @@ test('log follow prints old and new matches, also of an entry that the stream sh
   await propose('add_work_batch', { items }, 'ann');
   await until(
     'the new entry is printed',
-    () => following.out().includes('left_out') && following.out().endsWith('\n'),
+    () => following.out().includes('big999') && following.out().endsWith('\n'),
   );
   expect(printed(following.out())).toEqual([2, 5, node.group.machine.position.index]);
+  expect(following.out()).not.toContain('left_out');
 });
 
 test('a search of a trimmed log starts at its oldest entry, and reports a trimmed cursor', async () => {

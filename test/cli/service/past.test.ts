@@ -42,8 +42,8 @@ test('every command with --at reads only routes that have a past', async () => {
     const ids = (help.split('\n')[0]?.match(/<[^>]+>/g) ?? []).map(() => 'none');
     const { out, err } = await quorate([...words, ...ids, '--at', String(then)], env);
     expect(out, words.join(' ')).toContain(`As of entry ${then} of main, 20`);
-    // A lock that nobody has used is free, not unknown.
-    const isUnknown = ids.length > 0 && words[0] !== 'locks';
+    // A lock that nobody has used is free, and a job may be measured without being submitted.
+    const isUnknown = ids.length > 0 && !/^(?:locks|jobs stats)/.test(words.join(' '));
     expect(err, words.join(' ')).toMatch(isUnknown ? /there is no/ : /^$/);
   }
 });
