@@ -1,0 +1,67 @@
+/** Lists with `--watch`, as processes. */
+import { expect, test } from 'vitest';
+import { connect } from '../../../src/client/client.ts';
+import { serveScript } from '../../client/scripted-stream.ts';
+import { serveUpgradedNode } from '../../client/served.ts';
+import { until } from '../../support/condition.ts';
+import { run } from '../../support/processes/running-command.ts';
+import { quorate } from '../command.ts';
+
+const cells = (out: string) =>
+  out
+    .trimEnd()
+    .split('\n')
+    .map((line) => line.trim().split(/ +/).slice(1, 3).join(' '))
+    .filter((line) => !line.startsWith('CHANGE'));
+
+test('a table has the rows and then each change, and names where to go on', async () => {
+  const { url } = await serveUpgradedNode();
+  const { work } = connect(url);
+  await work.add({ work_id: 'w1' });
+  const words = ['work', 'list', '--status', 'pending,claimed', '--watch', '--url', url];
+  const first = run(...words);
+  await until('it watches', () => first.err().includes('Watching for changes'));
+  await work.add({ work_id: 'w2' });
+  await work.claim({ node_id: 'n1', work_id: 'w2' });
+  await work.cancel('w1');
+  await until('the removal is printed', () => first.out().includes('removed'));
+  first.child.kill('SIGINT');
+  expect(await first.ended).toBe(0);
+  expect(cells(first.out())).toEqual(['listed w1', 'added w2', 'changed w2', 'removed w1']);
+
+  const { index } = await work.add({ work_id: 'w3' });
+  const resume = /--after \d+ --history \S+/.exec(first.err())![0].split(' ');
+  const second = run(...words, ...resume, '-o', 'json');
+  await until('it is synced', () => second.out().includes(`"synced","index":${index},`));
+  const lines = second.out().trimEnd().split('\n');
+  const changes = lines.map((line) => JSON.parse(line) as { kind: string });
+  expect(changes.filter(({ kind }) => kind !== 'synced')).toMatchObject([
+    { kind: 'put', key: 'w3', index, row: { status: 'pending' } },
+  ]);
+
+  second.child.stdout!.destroy();
+  await work.add({ work_id: 'w4' });
+  expect([await second.ended, second.err()]).toEqual([0, '']);
+});
+
+test('a reset is visible, and text from the node stays text', async () => {
+  const reset = { kind: 'reset', reason: 'trimmed', detail: 'the log was \u001B[2Jtrimmed' };
+  const frame = { kind: 'changes', items: [reset, { kind: 'synced', index: 9 }] };
+  const { url } = await serveScript([[frame]], { '/v1/locks': { items: [], cursor: null } });
+  const watching = run('locks', 'list', '--watch', '--after', '1', '--url', url);
+  await until('the list is printed', () => watching.out().includes('all locks are free'));
+  expect(watching.out()).toMatch(/^Starting over.*the log was .*trimmed\nall locks are free\n$/);
+  expect(watching.out()).not.toContain('\u001B');
+});
+
+test.each([
+  ['work list --watch --at 5', 2, 'write --watch --after INDEX'],
+  ['nodes --watch --limit 5', 2, 'a watch has all rows'],
+  ['queues list --after 5', 2, 'add --watch'],
+  ['assignments --watch --history abc', 2, '--after INDEX'],
+  ['jobs managers --watch --after soon', 2, 'or head'],
+  ['jobs stats j1 --watch', 3, '127.0.0.1:9'],
+])('%s is refused', async (line, exit, reason) => {
+  const ended = await quorate([...line.split(' '), '--url', 'http://127.0.0.1:9']);
+  expect(ended).toEqual({ exit, out: '', err: expect.stringContaining(reason) });
+});
