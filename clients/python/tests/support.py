@@ -8,7 +8,7 @@ import sys
 import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from threading import Thread
 from typing import TypeVar
 
@@ -55,11 +55,17 @@ def games_of(client: Client, config: str) -> int:
     return 0 if training is None else training["games"]
 
 
+def script(
+    source: str, urls: Sequence[str], *args: str
+) -> AbstractContextManager[subprocess.Popen[str]]:
+    return program(urls, "-c", textwrap.dedent(source), *args)
+
+
 @contextmanager
-def script(source: str, urls: Sequence[str], *args: str) -> Iterator[subprocess.Popen[str]]:
+def program(urls: Sequence[str], *args: str) -> Iterator[subprocess.Popen[str]]:
     """Runs a program of a user, with the addresses in its environment."""
     with subprocess.Popen(
-        [sys.executable, "-u", "-c", textwrap.dedent(source), *args],
+        [sys.executable, "-u", *args],
         env={**os.environ, "QUORATE_URL": ",".join(urls)},
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,

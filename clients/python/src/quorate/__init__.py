@@ -14,9 +14,11 @@ from . import changes, types
 from ._bulk import BulkOutcome
 from ._client import AsyncClient, Client
 from ._feeds import AsyncFeed, Feed, LogPosition
+from ._groups_cursor import GroupEnd, GroupsPosition
 from ._locks import AsyncLock, Lock
 from ._operations import VERSION
 from ._streams import AsyncStream, Stream
+from ._subscribe_types import GroupEntry, TypedEntry
 from ._subscription import FollowedEntry
 from ._worker.context import WorkContext, WorkEvent
 from ._worker.workers import AsyncWorker, Worker
@@ -34,11 +36,15 @@ __all__ = [
     "Client",
     "Feed",
     "FollowedEntry",
+    "GroupEnd",
+    "GroupEntry",
+    "GroupsPosition",
     "Lock",
     "LockLost",
     "LogPosition",
     "QuorateError",
     "Stream",
+    "TypedEntry",
     "WorkContext",
     "WorkEvent",
     "WorkFailure",

@@ -11,10 +11,10 @@ from typing import Generic, TypeVar
 
 from . import _areas as areas
 from . import _operations as operations
-from ._binding import Area, Async, Blocking, Following, Mode, operation
+from ._binding import Area, Async, Blocking, Mode, operation
 from ._locks import AsyncLock, Lock, LockRequest
 from ._settings import read_settings
-from ._subscription import subscribe
+from ._subscribe_types import Subscribing
 from ._worker.loop import WorkerSetup
 from ._worker.workers import AsyncWorker, OnEvent, Worker
 from .errors import invalid
@@ -33,7 +33,7 @@ class _BaseClient(Area[Mode], Generic[Mode, AnyLock, AnyWorker]):
     why = operation(operations.get_story)
     #: Proposes any command by its name.
     propose = operation(operations.post_commands)
-    subscribe = Following(subscribe)
+    subscribe = Subscribing()
 
     def __init__(
         self,
