@@ -193,7 +193,7 @@ test('the help lists each command with the usage that its family declares', asyn
 });
 
 test.each([
-  ['worker', '--gpu', 'auto', '--url', '127.0.0.1:1', '--', process.execPath],
+  ['worker', '--gpu', 'auto', '--url', '127.0.0.1:1', '--', '/bin/sh'],
   ['agent', '--gpu', 'auto', '--join', '127.0.0.1:1'],
 ])('%s --gpu auto without nvidia-smi is wrong usage', async (...words) => {
   expect(await quorate(words, { PATH: await temporaryDirectory() })).toMatchObject({

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { lacks } from '../support/processes/machine-permits.ts';
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '..', '..');
@@ -159,6 +160,9 @@ const PLANTED: readonly Planted[] = [
 let folder = '';
 let report: readonly { readonly code: string; readonly filename: string }[] = [];
 
+/** On Linux, the linter's type checker finds its own files through /proc. */
+const cannotLint = process.platform === 'linux' && lacks('/proc');
+
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorate-lint-'));
   await cp(join(root, '.oxlintrc.json'), join(folder, '.oxlintrc.json'));
@@ -184,7 +188,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-test.each(PLANTED)('lint reports $what', ({ file, rule }) => {
+test.skipIf(cannotLint).each(PLANTED)('lint reports $what', ({ file, rule }) => {
   const codes = report.filter(({ filename }) => filename === file).map(({ code }) => code);
   expect(codes.some((code) => code.includes(rule))).toBe(true);
 });

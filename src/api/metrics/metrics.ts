@@ -147,9 +147,18 @@ const READINGS: readonly ScrapedMetric[] = [
   {
     name: 'process_resident_memory_bytes',
     help: 'Resident memory.',
-    read: () => process.memoryUsage.rss(),
+    read: readResidentBytes,
   },
 ];
+
+/** Returns NaN on Linux without /proc, so that the other metrics are still served. */
+function readResidentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return Number.NaN;
+  }
+}
 
 function divergencesOf(node: ServedNode): number {
   return node

@@ -8,6 +8,7 @@ import { LinkLost } from '../../../src/protocols/transport/network.ts';
 import { QUEUE_BYTES_MAX } from '../../../src/protocols/transport/outbox.ts';
 import { collect } from '../../collect.ts';
 import { until } from '../../support/condition.ts';
+import { lacks } from '../../support/processes/machine-permits.ts';
 import { turns, VirtualClock } from '../../support/virtual-clock.ts';
 import { stopNodesAfterEach, TalkingNode, type Wishes } from '../../support/protocols/node.ts';
 import { dial, RawPeer } from '../../support/protocols/raw-peer.ts';
@@ -241,36 +242,40 @@ test('a connection that is replaced is no loss, if the one in its place comes so
   expect(clock.waiting).toBe(0);
 });
 
-test('first version 11: a peer that takes nothing costs a bounded queue: the newest is dropped, what waits has no gap', async () => {
-  const a = await TalkingNode.start('a');
-  const peer = await RawPeer.connect(a.network.port);
-  await until('it is up', () => a.ups.length === 1);
-  const piece = Buffer.alloc(64 * 1024);
-  const [before, count] = [buffered(), 4_096];
-  for (let number = 0; number < count; number++) {
-    const message = Buffer.from(piece);
-    message.writeUInt32BE(number);
-    a.network.send('raw', message);
-    if (number % 64 === 0) await turns(1);
-  }
-  const [link] = a.network.links();
-  expect(link?.queued_bytes).toBeGreaterThan(QUEUE_BYTES_MAX / 2);
-  expect(link?.queued_bytes).toBeLessThanOrEqual(QUEUE_BYTES_MAX);
-  expect(link?.dropped).toBeGreaterThan(count / 2);
-  // 256 MiB were sent. What was dropped is given back by a thread of the collector, in its own time.
-  await until('all else is let go', () => buffered() - before < 2 * QUEUE_BYTES_MAX);
-  const heard: number[] = [];
-  for await (const { kind, body } of peer.frames()) {
-    if (kind === 3) heard.push(body.readUInt32BE(0));
-    if (heard.length === count - Number(link?.dropped)) break;
-  }
-  expect(heard).toEqual(heard.map((_, place) => place));
-  await until(
-    'the queue is empty',
-    () => a.network.links()[0]?.queued_bytes !== link?.queued_bytes,
-  );
-  peer.socket.destroy();
-});
+// On Linux, `process.memoryUsage` reads /proc.
+test.skipIf(lacks('/proc'))(
+  'a peer that reads nothing costs a bounded queue, which drops the newest messages',
+  async () => {
+    const a = await TalkingNode.start('a');
+    const peer = await RawPeer.connect(a.network.port);
+    await until('it is up', () => a.ups.length === 1);
+    const piece = Buffer.alloc(64 * 1024);
+    const [before, count] = [buffered(), 4_096];
+    for (let number = 0; number < count; number++) {
+      const message = Buffer.from(piece);
+      message.writeUInt32BE(number);
+      a.network.send('raw', message);
+      if (number % 64 === 0) await turns(1);
+    }
+    const [link] = a.network.links();
+    expect(link?.queued_bytes).toBeGreaterThan(QUEUE_BYTES_MAX / 2);
+    expect(link?.queued_bytes).toBeLessThanOrEqual(QUEUE_BYTES_MAX);
+    expect(link?.dropped).toBeGreaterThan(count / 2);
+    // 256 MiB were sent. What was dropped is given back by a thread of the collector, in its own time.
+    await until('all else is let go', () => buffered() - before < 2 * QUEUE_BYTES_MAX);
+    const heard: number[] = [];
+    for await (const { kind, body } of peer.frames()) {
+      if (kind === 3) heard.push(body.readUInt32BE(0));
+      if (heard.length === count - Number(link?.dropped)) break;
+    }
+    expect(heard).toEqual(heard.map((_, place) => place));
+    await until(
+      'the queue is empty',
+      () => a.network.links()[0]?.queued_bytes !== link?.queued_bytes,
+    );
+    peer.socket.destroy();
+  },
+);
 
 /** Bytes of buffers that anybody still holds. */
 function buffered(): number {
