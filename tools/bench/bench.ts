@@ -32,6 +32,7 @@ import { replay } from './log/replay.ts';
 import { restart } from './log/restart.ts';
 import { rollingRestart } from './consensus/rolling-restart.ts';
 import { stream } from './consensus/stream.ts';
+import { watches } from './watches/watches.ts';
 import { voters } from './consensus/voters.ts';
 import { machineLine, markdownReport, plainReport, type Report } from './harness/report.ts';
 
@@ -46,6 +47,7 @@ const BENCHMARKS: readonly Benchmark[] = [
   ...AGAINST_ETCD,
   ...AGAINST_BULLMQ,
   endurance,
+  watches,
   ...FAILOVER,
   ...ON_ETCD,
   rollingRestart,

@@ -34,7 +34,13 @@ export interface LoadRound extends Rates {
 }
 
 export type LoadProgram =
-  'stream-load' | 'grpc-load' | 'failover-load' | 'client-load' | 'endurance-load' | 'bullmq-load';
+  | 'stream-load'
+  | 'grpc-load'
+  | 'failover-load'
+  | 'client-load'
+  | 'endurance-load'
+  | 'bullmq-load'
+  | 'watch-load';
 
 type News<Kind extends LoadMessage['kind']> = Extract<LoadMessage, { readonly kind: Kind }>;
 

@@ -43,6 +43,19 @@ const addWork: Workload = (number) => ({
   data: { work_id: workId(number), queue: BENCH_QUEUE, priority: number % 100 },
 });
 
+/** The number of queues of the workload `spread_work`. */
+export const SPREAD_QUEUES = 100;
+
+export function spreadQueue(number: number): string {
+  return `spread-${number % SPREAD_QUEUES}`;
+}
+
+/** Adds items to `SPREAD_QUEUES` queues in turn. */
+const spreadWork: Workload = (number) => ({
+  type: 'add_work',
+  data: { work_id: jobId(number), queue: spreadQueue(number) },
+});
+
 /** One item after another is added, claimed by its name and completed: three commands each. */
 const CYCLE: readonly Workload[] = [
   addWork,
@@ -98,6 +111,7 @@ const assign: Workload = (number) => ({
 
 const WORKLOADS: Readonly<Record<string, Workload>> = {
   add_work: addWork,
+  spread_work: spreadWork,
   cycle,
   lock,
   acquire_lock: acquireLock,

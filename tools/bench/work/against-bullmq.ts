@@ -40,7 +40,12 @@ async function post(url: string, body: object): Promise<void> {
   if (answer?.status !== 200) throw new Error(`jobs could not be added: ${answer?.text}`);
 }
 
-async function addToQuorate({ url }: Member, count: number, cluster: Cluster): Promise<void> {
+/** Adds the jobs 1 to `count` to the queue of the benchmarks, and waits until the cluster is idle. */
+export async function addToQuorate(
+  { url }: Member,
+  count: number,
+  cluster: Cluster,
+): Promise<void> {
   await post(`${url}/v1/commands`, OPENING);
   await addJobs(count, (numbers) =>
     post(`${url}/v1/work/batch?timeout=30s`, {
