@@ -125,7 +125,7 @@ def test_a_large_entry_arrives_whole(client: Client, name: str) -> None:
 
 
 def create_group(client: Client, group: str, job: str) -> None:
-    client.propose(type="create_group", data={"id": group})
+    client.propose(type="create_group", data={"id": group, "kind": "job"})
     client.jobs.set(job, target_dcs=["east"], group=group)
 
 

@@ -5,7 +5,7 @@ In strict mode, mypy reports an `ignore` whose error does not occur.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Optional
 
 from typing_extensions import assert_type
 
@@ -23,7 +23,7 @@ def a_program_for_release_0_3(client: Client, types: list[str], group: str | Non
 
 def facts_narrow_by_type(client: Client) -> None:
     entries = client.subscribe(facts=["work_failed", "lock_*"])
-    assert_type(entries.position, "LogPosition | None")
+    assert_type(entries.position, Optional[LogPosition])
     for fact in next(entries)["facts"]:
         if fact["type"] == "work_failed":
             assert_type(fact["work_id"], str)
@@ -38,7 +38,7 @@ def misspelt_names_are_rejected(client: Client) -> None:
 
 async def job_groups_have_their_own_position(client: AsyncClient) -> None:
     async with client.subscribe(group="job/*") as entries:
-        assert_type(entries.position, "GroupsPosition | None")
+        assert_type(entries.position, Optional[GroupsPosition])
         async for entry in entries:
             assert_type(entry["group"], str)
 
