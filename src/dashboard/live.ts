@@ -13,7 +13,8 @@ const RETRY_MS = 1_500;
 
 type Frame =
   | { readonly kind: 'entries'; readonly last: number; readonly items: readonly Entry[] }
-  | { readonly kind: 'subscribed' | 'progress' | 'caught_up' };
+  | { readonly kind: 'progress'; readonly covered: number }
+  | { readonly kind: 'subscribed' | 'caught_up' };
 
 export interface LogPage {
   readonly items: readonly Entry[];
@@ -108,6 +109,7 @@ class Subscription {
 
   #take(frame: Frame): void {
     if (frame.kind === 'entries') this.#add(frame.items, frame.last);
+    if (frame.kind === 'progress') this.#after = frame.covered;
   }
 
   #add(items: readonly Entry[], last: number): void {

@@ -7,7 +7,9 @@ import type { Entry } from './responses.ts';
 
 export const PAGE_ENTRIES = 100;
 
-export type LogFilters = Readonly<Record<'type' | 'subject' | 'actor', string>>;
+export type LogFilters = Readonly<
+  Partial<Record<'fact' | 'type' | 'subject' | 'actor', string | undefined>>
+>;
 
 export interface LogExtent {
   readonly oldest: number;

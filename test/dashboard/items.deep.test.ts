@@ -122,6 +122,8 @@ test('a list searches, sorts, and changes exactly the selected or the matching i
   // Workers learn at once only of this command.
   await show(page, 'log?type=cancel_work');
   await expect.poll(() => column(page, 'Subjects')).toEqual(['item-4']);
+  await show(page, 'log?fact=work_retried');
+  await expect.poll(() => column(page, 'Command')).toEqual([expect.stringMatching(/^retry_/)]);
   expect(faults).toEqual([]);
 });
 

@@ -30,26 +30,32 @@ const NEVER_MS = 3_600_000;
 const REFRESH_MS = 10_000;
 const SUBJECTS_SHOWN = 3;
 
+/** The parameter, label and example of each filter. */
+const FILTERS = [
+  ['fact', 'Facts', 'work_failed,lock_*'],
+  ['subject', 'Subject', 'machine:gpu-7'],
+  ['actor', 'Actor', 'any'],
+  ['type', 'Commands', 'cancel_work'],
+] as const;
+
 export function LogView({ route: { id, query } }: { readonly route: Route }): JSX.Element {
   if (id !== '') return <OneEntry index={id} />;
   const valueOf = (name: string): string => query.get(name) ?? '';
-  const filters = { type: valueOf('type'), subject: valueOf('subject'), actor: valueOf('actor') };
-  const field = (name: string, label: string, example: string): JSX.Element => (
-    <TextFilter
-      label={label}
-      value={valueOf(name)}
-      example={example}
-      onChange={(value) => setQuery({ [name]: value })}
-    />
-  );
+  const filters = Object.fromEntries(FILTERS.map(([name]) => [name, valueOf(name)]));
   const after = parseIndex(valueOf('after'));
   return (
     <>
       <Heading title="Log" />
       <div class="filters">
-        {field('subject', 'Subject', 'machine:gpu-7')}
-        {field('actor', 'Actor', 'any')}
-        {field('type', 'Types', '*_work,*_lock')}
+        {FILTERS.map(([name, label, example]) => (
+          <TextFilter
+            key={name}
+            label={label}
+            value={valueOf(name)}
+            example={example}
+            onChange={(value) => setQuery({ [name]: value })}
+          />
+        ))}
         <TextFilter
           label="From entry"
           value={after === undefined ? '' : String(after + 1)}
@@ -77,34 +83,27 @@ interface FoundProps {
   readonly after: number | undefined;
 }
 
-/** A search for a subject or an actor covers the whole log, so it begins with the oldest entry. */
+/** A search for a fact, a subject or an actor covers the whole log, so it begins with the oldest entry. */
 function Found({ filters, after }: FoundProps): JSX.Element {
-  if (filters.subject + filters.actor !== '')
-    return <PagedEntries filters={filters} after={after ?? 0} />;
-  return <Unsearched filters={filters} after={after} />;
-}
-
-function Unsearched({ filters, after }: FoundProps): JSX.Element {
-  return after === undefined ? (
-    <LiveEntries type={filters.type} />
-  ) : (
-    <PagedEntries filters={filters} after={after} />
-  );
+  const { type, ...searched } = filters;
+  if (after === undefined && !Object.values(searched).some(Boolean))
+    return <LiveEntries type={type} />;
+  return <PagedEntries filters={filters} after={after ?? 0} />;
 }
 
 /** Shows the newest entries of the moment that the page shows. */
-export function LiveEntries({ type }: { readonly type: string }): JSX.Element {
+export function LiveEntries({ type }: Pick<LogFilters, 'type'>): JSX.Element {
   return isPast() ? (
-    <PagedEntries filters={{ type, subject: '', actor: '' }} after={undefined} />
+    <PagedEntries filters={{ type }} after={undefined} />
   ) : (
     <StreamedEntries type={type} />
   );
 }
 
-function StreamedEntries({ type }: { readonly type: string }): JSX.Element {
+function StreamedEntries({ type }: Pick<LogFilters, 'type'>): JSX.Element {
   const start = usePolling<LogExtent>('/v1/log/stats', NEVER_MS);
   const after = start.data && Math.max(start.data.oldest - 1, start.data.applied - RECENT);
-  const { entries, error } = useLiveLog(after, type);
+  const { entries, error } = useLiveLog(after, type ?? '');
   return (
     <PollView of={start}>
       {({ applied }) => (

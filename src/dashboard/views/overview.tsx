@@ -67,7 +67,7 @@ function Summary({ answer }: { readonly answer: PollResult<OverviewAnswer> }): J
         {!isEmpty && <ExpiringLeases />}
       </div>
       <h2>Latest entries</h2>
-      <LiveEntries type="" />
+      <LiveEntries />
     </>
   );
 }
