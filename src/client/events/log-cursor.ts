@@ -110,7 +110,10 @@ export class LogCursor implements Cursor<EntryStep> {
 }
 
 function throwCompacted(problem: Message): never {
-  const detail = `entries after ${String(problem['requested'])} are no longer kept; the oldest is ${String(problem['oldest'])}`;
+  const oldest = Number(problem['oldest']);
+  const detail =
+    `entries after ${String(problem['requested'])} are no longer kept; the oldest is ${oldest}; ` +
+    `to do without the earlier ones, go on after entry ${oldest - 1}`;
   throw new QuorateError({ code: 'compacted', detail, problem });
 }
 

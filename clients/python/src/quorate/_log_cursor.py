@@ -74,8 +74,11 @@ class LogCursor:
 
 
 def _raise_compacted(frame: Frame) -> NoReturn:
-    detail = "entries after {requested} are no longer kept; the oldest is {oldest}"
-    raise QuorateError("compacted", detail.format_map(frame), frame)
+    detail = (
+        f"entries after {frame['requested']} are no longer kept; the oldest is {frame['oldest']}; "
+        f"to do without the earlier ones, go on after entry {frame['oldest'] - 1}"
+    )
+    raise QuorateError("compacted", detail, frame)
 
 
 def _raise_diverged(frame: Frame) -> NoReturn:
