@@ -11,7 +11,7 @@ import { type PrintedEntry, toPrintedEntry } from './entry-line.ts';
 import { formatRow } from './entry-table.ts';
 import { formatDamage } from './findings.ts';
 import { assertTimeOrder, entryFilterOf, isSearch, type SearchFlags } from './search-options.ts';
-import { SearchProgress } from './search-progress.ts';
+import { SearchProgress, trimmedNotice } from './search-progress.ts';
 import { narrowByTime, type Selection, selectEntries, timeFrom } from './selection.ts';
 import type { LogSource, Records } from './sources/source.ts';
 
@@ -131,10 +131,7 @@ class Dump {
     if (this.#options.output !== 'table') return;
     if (this.#rows.count === 0) this.#screen.printStderr('No entry matches.');
     const { first } = this.#source.evidence;
-    if (await this.#reachesTrimmed())
-      this.#screen.printStderr(
-        `Entries before ${first} were not searched, because this log no longer has them.`,
-      );
+    if (await this.#reachesTrimmed()) this.#screen.printStderr(trimmedNotice(first));
   }
 
   async #reachesTrimmed(): Promise<boolean> {

@@ -3,27 +3,27 @@
  * connection, to another node if necessary. With a bookmark file, the next run resumes after the last printed entry.
  */
 import { escapeControls } from '../../base/terminal-text.ts';
-import {
-  type EntryFilter,
-  type FollowedEntry,
-  type LogEntry,
-  type LogPosition,
-  type LogRange,
-  QuorateError,
+import type {
+  EntryFilter,
+  FollowedEntry,
+  LogEntry,
+  LogPosition,
+  LogRange,
 } from '../../client/client.ts';
 import { startPosition } from '../../client/connection/position.ts';
 import { NodeTooOld } from '../../client/connection/reconnect.ts';
 import { JOB_GROUPS } from '../../client/events/job-groups.ts';
 import { CommandError, EXIT, type Exit } from '../terminal/exit.ts';
+import { formatTime } from '../terminal/layout.ts';
 import type { Invocation } from '../terminal/screen.ts';
 import { withService, type Service } from '../terminal/connection.ts';
-import { OutageNotes, runUntilStopped } from '../terminal/following.ts';
+import { OutageNotes, reportSeal, runUntilStopped } from '../terminal/following.ts';
 import { Bookmark, LOG_BOOKMARK } from './bookmark.ts';
 import { hasSubject } from './entry-table.ts';
 import { followJobGroups } from './follow-job-groups.ts';
 import { type FollowOptions, printEntry } from './follow-options.ts';
 import { assertTimeOrder, entryFilterOf, isSearch, type SearchFlags } from './search-options.ts';
-import { SearchProgress } from './search-progress.ts';
+import { SearchProgress, trimmedNotice } from './search-progress.ts';
 
 export async function followLog(invocation: Invocation, options: FollowOptions): Promise<Exit> {
   assertTimeOrder(options);
@@ -46,16 +46,10 @@ async function followGroup(
   try {
     await follower.run();
   } catch (error) {
-    if (!isSealed(error)) throw error;
-    screen.printStderr(`${escapeControls(error.detail)}.`);
+    reportSeal(screen, error);
   } finally {
     await bookmark.save();
   }
-}
-
-/** A sealed log has been printed to its end, which is a success. */
-function isSealed(error: unknown): error is QuorateError {
-  return error instanceof QuorateError && error.code === 'sealed';
 }
 
 interface FollowerParts {
@@ -77,9 +71,12 @@ class Follower {
   readonly #notes: OutageNotes;
   /** The index of the last printed entry. */
   #printed = 0;
+  /** The position that was asked for. The stream may begin later, at the first match. */
+  readonly #start: LogPosition | undefined;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
+    this.#start = parts.bookmark.position;
     this.#notes = new OutageNotes(parts.service.screen);
     this.#progress = new SearchProgress(parts.service.screen, parts.head);
   }
@@ -155,7 +152,7 @@ class Follower {
     }
   }
 
-  #search(limit: number): AsyncGenerator<LogRange> {
+  async *#search(limit: number): AsyncGenerator<LogRange> {
     const { service, options, bookmark, signal } = this.#parts;
     const search = {
       ...entryFilterOf(options),
@@ -165,7 +162,10 @@ class Follower {
       after: bookmark.position?.index,
       limit,
     };
-    return service.client.log.searchPages(search, { ...service.call, signal });
+    for await (const page of service.client.log.searchPages(search, { ...service.call, signal })) {
+      if ('trimmed' in page) this.#note(trimmedNotice(Number(page.oldest)));
+      yield page;
+    }
   }
 
   async #stream(signal: AbortSignal): Promise<void> {
@@ -204,9 +204,15 @@ class Follower {
     });
     await entries.begin();
     this.#note(
-      `Following ${escapeControls(group ?? 'main')} after entry ${entries.position?.index}.`,
+      `Following ${escapeControls(group ?? 'main')} ${this.#describeStart(entries.position)}.`,
     );
     return entries;
+  }
+
+  #describeStart(begun: LogPosition | undefined): string {
+    const { since } = this.#parts.options;
+    if (this.#start === undefined && since !== undefined) return `since ${formatTime(since)}`;
+    return `after entry ${{ ...begun, ...this.#start }.index}`;
   }
 
   #advance(position: LogPosition): Promise<void> {

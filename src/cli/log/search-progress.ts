@@ -28,3 +28,7 @@ export class SearchProgress {
     this.#shown = undefined;
   }
 }
+
+export function trimmedNotice(oldest: number): string {
+  return `Entries before ${oldest} were not searched, because this log no longer has them.`;
+}

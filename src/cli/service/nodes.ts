@@ -53,6 +53,7 @@ function listNodes(service: Service, { state }: NodeListFlags): WatchableList<Li
     each: (options) => service.client.nodes.each(which, options),
     watch: (options) => service.client.nodes.watch(which, options),
     none: 'there are no such nodes',
+    unlogged: ['GPU BUSY', 'GPU USED', 'BUSY', 'USED', 'LOAD'],
     titles: [
       'NODE',
       'STATE',

@@ -184,6 +184,7 @@ export function listWork(service: Service, flags: WorkListFlags): WatchableList<
     each: (options) => eachItem(service, flags, options),
     watch: (options) => service.client.work.watch(selectionOf(flags), options),
     none: 'there is no such work',
+    unlogged: ['PROGRESS'],
     titles: [
       'WORK',
       'STATUS',

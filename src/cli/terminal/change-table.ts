@@ -1,6 +1,6 @@
 /**
- * Formats the changes of a watched list as a table that goes on. Lines cannot be taken back, so a column only grows,
- * and the titles are repeated when one does.
+ * Formats the changes of a watched list as a table that goes on. The titles are printed once, with the first row.
+ * Lines cannot be taken back, so columns begin with room to spare, and only grow.
  */
 import { escapeControls, printedWidth } from '../../base/terminal-text.ts';
 import type { Change, PutChange, RemoveChange, ResetChange } from '../../client/client.ts';
@@ -10,9 +10,20 @@ import type { Colour, Screen } from './screen.ts';
 
 /** The number of rows that are aligned together, if no `synced` comes first. */
 const PENDING_MAX = 1000;
-/** Room for the index, the word `changed` and a status such as `completed`, so that most tables never grow. */
-const WIDTHS_MIN = [7, 7];
-const STATUS_WIDTH = 9;
+/** The first width of the columns whose cells are often short or empty in a new row. */
+const WIDTHS_MIN: Readonly<Record<string, number>> = {
+  ENTRY: 7,
+  CHANGE: 7,
+  STATUS: 10,
+  STATE: 7,
+  NODE: 14,
+  LOCK: 14,
+  OWNER: 14,
+  LEADER: 14,
+  MANAGER: 14,
+  SINCE: 14,
+  ASSIGNED: 14,
+};
 
 const COLOURS = {
   listed: 'dim',
@@ -36,12 +47,17 @@ export class ChangeTable<Row> {
 
   constructor(screen: Screen, table: Table<Row>, startsWithRows: boolean) {
     this.#screen = screen;
-    this.#table = table;
-    this.#titles = ['ENTRY', 'CHANGE', ...table.titles].map((title) => screen.paint('dim', title));
-    const widths = table.titles.map((title) => (title === 'STATUS' ? STATUS_WIDTH : title.length));
-    this.#widths = [...WIDTHS_MIN, ...widths];
+    this.#table = withoutUnlogged(table);
+    const titles = ['ENTRY', 'CHANGE', ...this.#table.titles];
+    this.#titles = titles.map((title) => screen.paint('dim', title));
+    this.#widths = titles.map((title) => Math.max(WIDTHS_MIN[title] ?? 0, title.length));
     this.#isListing = startsWithRows;
     this.#keys = startsWithRows ? new Set() : undefined;
+  }
+
+  /** Whether the list is known to have no rows. */
+  get isEmpty(): boolean {
+    return this.#keys?.size === 0;
   }
 
   /** Returns the lines that are ready after this change. */
@@ -77,9 +93,8 @@ export class ChangeTable<Row> {
   }
 
   #synced(): readonly string[] {
-    const isEmpty = this.#isListing && this.#keys?.size === 0;
     this.#isListing = false;
-    return isEmpty ? [this.#table.none] : this.#flush();
+    return this.#flush();
   }
 
   #reset({ detail }: ResetChange): readonly string[] {
@@ -87,28 +102,30 @@ export class ChangeTable<Row> {
     this.#keys = new Set();
     this.#isListing = true;
     this.#hasTitles = false;
-    const notice = `Starting over; the rows above no longer count: ${escapeControls(detail)}`;
+    const notice = `Starting over with all rows: ${escapeControls(detail)}`;
     return [...lines, this.#screen.paint('yellow', notice)];
   }
 
   #flush(): readonly string[] {
     const rows = this.#pending.splice(0);
     if (rows.length === 0) return [];
-    const titles = this.#widen(rows) ? [this.#titles] : [];
+    const titles = this.#hasTitles ? [] : [this.#titles];
+    this.#hasTitles = true;
+    this.#widths = this.#widths.map((width, at) =>
+      Math.max(width, ...rows.map((row) => printedWidth(row[at] ?? ''))),
+    );
     const { alignments = [] } = this.#table;
     return formatColumns([...titles, ...rows], ['right', 'left', ...alignments], this.#widths);
   }
+}
 
-  /** Makes room for the rows. Returns whether the titles are needed. */
-  #widen(rows: readonly (readonly string[])[]): boolean {
-    const before = this.#widths;
-    this.#widths = before.map((width, at) =>
-      Math.max(width, ...rows.map((row) => printedWidth(row[at] ?? ''))),
-    );
-    // Nothing follows the last column, so it can grow freely.
-    const hasGrown = before.slice(0, -1).some((width, at) => width !== this.#widths[at]);
-    const needsTitles = hasGrown || !this.#hasTitles;
-    this.#hasTitles = true;
-    return needsTitles;
-  }
+function withoutUnlogged<Row>(table: Table<Row>): Table<Row> {
+  const { titles, row, alignments = [], unlogged = [] } = table;
+  const isShown = (_: unknown, at: number): boolean => !unlogged.includes(titles[at] ?? '');
+  return {
+    ...table,
+    titles: titles.filter(isShown),
+    alignments: alignments.filter(isShown),
+    row: (item) => row(item).filter(isShown),
+  };
 }

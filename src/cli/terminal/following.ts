@@ -1,6 +1,6 @@
 /** What the commands share that print until they are stopped: `log follow`, and lists with `--watch`. */
 import { escapeControls } from '../../base/terminal-text.ts';
-import type { QuorateError } from '../../client/client.ts';
+import { QuorateError } from '../../client/client.ts';
 import { EXIT, type Exit } from './exit.ts';
 import type { Screen } from './screen.ts';
 
@@ -15,6 +15,12 @@ export async function runUntilStopped(work: (signal: AbortSignal) => Promise<voi
     if (!stop.signal.aborted) throw error;
   }
   return EXIT.fine;
+}
+
+/** A sealed group has been printed to its end, which is a success. Any other error is thrown again. */
+export function reportSeal(screen: Screen, error: unknown): void {
+  if (!(error instanceof QuorateError) || error.code !== 'sealed') throw error;
+  screen.printStderr(`${escapeControls(error.detail)}.`);
 }
 
 /** Reports on stderr why a stream reconnects, once for each address and cause during an outage. */

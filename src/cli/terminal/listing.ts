@@ -37,6 +37,8 @@ export interface Table<Item> {
   /** Returns the first cells of a removed item. Default: its key. */
   readonly keyCells?: (key: string) => readonly string[];
   readonly alignments?: readonly Alignment[];
+  /** The titles of the columns whose values are not in the log. A watch leaves them out. */
+  readonly unlogged?: readonly string[];
   /** The message to print for an empty list. */
   readonly none: string;
 }

@@ -1,12 +1,19 @@
 /** Declares a list command that also has `--watch`, and runs it. */
 import { type Command, InvalidArgumentError } from 'commander';
 import { formatJson } from '../../base/terminal-text.ts';
-import type { Change, ListOptions, LogPosition, Watch, WatchOptions } from '../../client/client.ts';
+import {
+  type Change,
+  type ListOptions,
+  type LogPosition,
+  QuorateError,
+  type Watch,
+  type WatchOptions,
+} from '../../client/client.ts';
 import { ChangeTable } from './change-table.ts';
 import { type CommandContext, type Service, setServiceAction } from './connection.ts';
 import type { OutputFlags } from './declare.ts';
 import { CommandError, EXIT, type Exit } from './exit.ts';
-import { OutageNotes, runUntilStopped } from './following.ts';
+import { OutageNotes, reportSeal, runUntilStopped } from './following.ts';
 import { listCall, type ListFlags, listReport, type Table } from './listing.ts';
 
 export interface WatchableList<Row> extends Table<Row> {
@@ -107,10 +114,17 @@ function watchList<Row>(
         notes.served();
         await printer.print(change);
       }
-    } finally {
-      printer.end(watch.position);
+    } catch (error) {
+      printer.end(resumePosition(watch, error));
+      reportSeal(service.screen, error);
     }
   });
+}
+
+/** Returns undefined if the watch has ended with its group. */
+function resumePosition({ position }: Watch<unknown>, error: unknown): LogPosition | undefined {
+  const hasEnded = error instanceof QuorateError && ['sealed', 'not-found'].includes(error.code);
+  return hasEnded ? undefined : position;
 }
 
 interface Printer<Row> {
@@ -135,12 +149,16 @@ function tablePrinter<Row>(
       if (lines.length > 0) await screen.write(`${lines.join('\n')}\n`);
       if (change.kind !== 'synced' || isAnnounced) return;
       isAnnounced = true;
-      screen.printStderr(`Watching for changes after entry ${change.index}. Ctrl-C stops.`);
+      screen.printStderr(startNotice(change, table.isEmpty));
     },
     end(position) {
       if (isAnnounced && position !== undefined) screen.printStderr(resumeAdvice(position));
     },
   };
+}
+
+function startNotice({ index }: LogPosition, isEmpty: boolean): string {
+  return `${isEmpty ? 'No rows yet. ' : ''}Watching for changes after entry ${index}. Ctrl-C stops.`;
 }
 
 function resumeAdvice({ index, history }: LogPosition): string {

@@ -188,7 +188,18 @@ test('a search of a trimmed log starts at its oldest entry, and reports a trimme
   const fromCursor = await trimmed.server.inject('/v1/log?actor=ann&after=1');
   const address = await trimmed.server.listen({ host: '127.0.0.1', port: 0 });
   const { err } = await quorate(['log', 'dump', '--actor', 'ann', '--url', address]);
+  const words = ['--fact', 'lock_*', '--after', '0', '-o', 'ndjson'];
+  const following = runWith({ QUORATE_URL: address }, 'log', 'follow', ...words);
+  await until('it has caught up', () => following.err().includes('Caught up'));
+  following.child.kill();
+  await following.ended;
+  const subscribing = connect(address).subscribe({ since: '1h' }).next();
+  await expect(subscribing).rejects.toThrow('go on after entry 3');
   await trimmed.stop();
+  expect(printed(following.out())).toEqual([4]);
+  expect(following.err()).toMatch(
+    /^Entries before 4 were not searched.*\nFollowing main after entry 0\./,
+  );
   expect(fromStart.json()).toMatchObject({ items: [{ index: 4 }], oldest: 4 });
   expect(fromCursor.statusCode).toBe(410);
   expect(err).toContain('Entries before 4 were not searched');

@@ -11,8 +11,7 @@ const cells = (out: string) =>
   out
     .trimEnd()
     .split('\n')
-    .map((line) => line.trim().split(/ +/).slice(1, 3).join(' '))
-    .filter((line) => !line.startsWith('CHANGE'));
+    .map((line) => line.trim().split(/ +/).slice(1, 3).join(' '));
 
 test('a table has the rows and then each change, and names where to go on', async () => {
   const { url } = await serveUpgradedNode();
@@ -21,13 +20,20 @@ test('a table has the rows and then each change, and names where to go on', asyn
   const words = ['work', 'list', '--status', 'pending,claimed', '--watch', '--url', url];
   const first = run(...words);
   await until('it watches', () => first.err().includes('Watching for changes'));
-  await work.add({ work_id: 'w2' });
+  await work.add({ work_id: 'w2', queue: 'wider-than-its-column' });
   await work.claim({ node_id: 'n1', work_id: 'w2' });
   await work.cancel('w1');
   await until('the removal is printed', () => first.out().includes('removed'));
   first.child.kill('SIGINT');
   expect(await first.ended).toBe(0);
-  expect(cells(first.out())).toEqual(['listed w1', 'added w2', 'changed w2', 'removed w1']);
+  expect(cells(first.out())).toEqual([
+    'CHANGE WORK',
+    'listed w1',
+    'added w2',
+    'changed w2',
+    'removed w1',
+  ]);
+  expect(first.out()).not.toContain('PROGRESS');
 
   const { index } = await work.add({ work_id: 'w3' });
   const resume = /--after \d+ --history \S+/.exec(first.err())![0].split(' ');
@@ -49,9 +55,27 @@ test('a reset is visible, and text from the node stays text', async () => {
   const frame = { kind: 'changes', items: [reset, { kind: 'synced', index: 9 }] };
   const { url } = await serveScript([[frame]], { '/v1/locks': { items: [], cursor: null } });
   const watching = run('locks', 'list', '--watch', '--after', '1', '--url', url);
-  await until('the list is printed', () => watching.out().includes('all locks are free'));
-  expect(watching.out()).toMatch(/^Starting over.*the log was .*trimmed\nall locks are free\n$/);
+  await until(
+    'it watches',
+    () => watching.err().includes('No rows yet. Watching') && watching.out() !== '',
+  );
+  expect(watching.out()).toMatch(/^Starting over.*the log was .*trimmed\n$/);
   expect(watching.out()).not.toContain('\u001B');
+});
+
+test.each([
+  ['sealed', 409, 0],
+  ['not-found', 404, 1],
+])('a watch whose group ends with %s does not offer to go on', async (code, status, exit) => {
+  const problem = { code, status, title: 'Ended', detail: 'the group has ended' };
+  const frames = [
+    { kind: 'changes', items: [{ kind: 'synced', index: 9 }] },
+    { kind: 'error', problem },
+  ];
+  const { url } = await serveScript([frames], { '/v1/jobs': { items: [], cursor: null } });
+  const watching = run('jobs', 'list', '--watch', '--url', url);
+  expect(await watching.ended).toBe(exit);
+  expect(watching.err()).toMatch(/Ctrl-C stops\.\n[^\n]*the group has ended\.?\n$/);
 });
 
 test.each([
