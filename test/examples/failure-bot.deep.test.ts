@@ -69,7 +69,7 @@ test('the bot reports each kind of final failure once, and nothing else', async 
     'exhausted dead',
     'exhausted dead',
     'last failed',
-    'orphan dead',
+    'orphan timeout',
     'refused failed',
     'silent timeout',
     'slow timeout',
