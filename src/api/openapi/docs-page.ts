@@ -102,10 +102,35 @@ function responseHtml({ operation: { responses }, schemas }: RoutedOperation): s
   return json === undefined ? '' : `<h3>Answer</h3>${schemaHtml(json.schema, schemas)}`;
 }
 
+function codeHtml(code: string, meaning: string): string {
+  return `<dt>${code}</dt><dd>${proseHtml(meaning)}</dd>`;
+}
+
+/** Lists the members of a union of frames by their `kind`, with links to their fields. */
+function kindsHtml(union: JsonSchema, schemas: RoutedOperation['schemas']): string {
+  const resolve = (schema: JsonSchema): JsonSchema => schemas[nameOf(schema) as string] ?? {};
+  const kinds = choicesOf(resolve(union)).map((member) => {
+    const { properties = {}, description } = resolve(member);
+    return `<dt>${typeHtml(properties['kind'] ?? {})} ${typeHtml(member)}</dt><dd>${proseHtml(description)}</dd>`;
+  });
+  return `<p>${typeHtml(union)}: ${proseHtml(resolve(union).description)}</p><dl>${kinds.join('')}</dl>`;
+}
+
+function websocketHtml({ operation, schemas }: RoutedOperation): string {
+  const websocket = operation['x-quorate-websocket'];
+  if (websocket === undefined) return '';
+  const codes = Object.entries(websocket.close_codes).map((entry) => codeHtml(...entry));
+  return (
+    `<h3>Frames of the node</h3>${kindsHtml(websocket.node, schemas)}` +
+    `<h3>Messages of the client</h3>${kindsHtml(websocket.client, schemas)}` +
+    `<h3>Close codes</h3><dl>${codes.join('')}</dl>`
+  );
+}
+
 function refusalsHtml({ responses }: Operation): string {
   const lines = Object.entries(responses)
-    .filter(([status]) => status !== '200')
-    .map(([status, { description }]) => `<dt>${status}</dt><dd>${proseHtml(description)}</dd>`);
+    .filter(([status]) => Number(status) >= 400)
+    .map(([status, { description }]) => codeHtml(status, description));
   return `<h3>Refusals</h3><dl>${lines.join('')}</dl>`;
 }
 
@@ -116,7 +141,7 @@ function operationHtml(placed: RoutedOperation): string {
     `<details class="operation" id="${escapeHtml(operationId)}"><summary><span class="method ${method}">${method.toUpperCase()}</span>` +
     `<code class="path">${escapeHtml(path)}</code><span class="soft">${proseHtml(summary)}</span></summary><div>` +
     `<p>${proseHtml(description)}</p>${tryHtml(placed)}${bodyHtml(placed)}${parametersHtml(operation)}` +
-    `${responseHtml(placed)}${refusalsHtml(operation)}</div></details>`
+    `${responseHtml(placed)}${websocketHtml(placed)}${refusalsHtml(operation)}</div></details>`
   );
 }
 

@@ -11,6 +11,7 @@ import { exampleBody, exampleOfSample } from './examples.ts';
 import { addFactSchemas } from './fact-schemas.ts';
 import { type JsonSchema, JsonSchemas } from './json-schemas.ts';
 import { AREAS, areaOf, operationIdOf } from './operations.ts';
+import { describeWebsocket, type WebsocketDescription } from './stream-schemas.ts';
 import { BatchWritten, Commands } from '../responses/log.ts';
 import { WRITE_HEADERS } from '../endpoint/fields.ts';
 
@@ -43,6 +44,9 @@ const SECURITY_SCHEMES = {
 } as const;
 const SECURITY = Object.keys(SECURITY_SCHEMES).map((name) => ({ [name]: [] }));
 
+const UPGRADED =
+  'The connection is now a websocket. The node sends `NodeFrame`, and the client `ClientMessage`.';
+
 type ParameterLocation = 'path' | 'query' | 'header';
 
 export interface Parameter {
@@ -62,6 +66,7 @@ export interface Operation {
   readonly requestBody?: RequestBody;
   readonly responses: Responses;
   readonly 'x-quorate-role'?: Role;
+  readonly 'x-quorate-websocket'?: WebsocketDescription;
 }
 
 interface Content {
@@ -89,6 +94,7 @@ class OperationBuilder {
 
   operation(endpoint: Endpoint): Operation {
     const { summary, role, params, query, headers, body } = endpoint;
+    const responses = this.#responses(endpoint);
     return {
       operationId: operationIdOf(endpoint),
       tags: [areaOf(endpoint)],
@@ -101,7 +107,8 @@ class OperationBuilder {
         ...this.#parameters('header', headers),
       ],
       ...(body === undefined ? {} : { requestBody: this.#body(endpoint, body) }),
-      responses: this.#responses(endpoint),
+      responses,
+      ...('101' in responses ? { 'x-quorate-websocket': describeWebsocket(this.schemas) } : {}),
     };
   }
 
@@ -136,7 +143,7 @@ class OperationBuilder {
     const types = { ...this.#json(responseOf(endpoint)), ...opaqueTypes(endpoint) };
     // Only a websocket has no media type.
     return Object.keys(types).length === 0
-      ? { 101: { description: 'The connection is now a websocket.' } }
+      ? { 101: { description: UPGRADED } }
       : { 200: { description: 'Success.', content: types } };
   }
 

@@ -45,6 +45,10 @@ export const LogRange = z
     covered: INDEX.describe('Continue with `after` set to it: it also counts filtered entries.'),
     head: INDEX.describe('The newest entry here.'),
     oldest: INDEX.optional().describe('In a search, the oldest entry that is kept here.'),
+    trimmed: z
+      .literal(true)
+      .optional()
+      .describe('The search left out trimmed entries that may have matched.'),
   })
   .meta({ id: 'LogRange', description: 'Entries in order.' });
 export type LogRange = z.output<typeof LogRange>;

@@ -18,6 +18,7 @@ import { WebSocket } from 'ws';
 import type { Clock, Milliseconds } from '../../base/time.ts';
 import type { ByteBudget } from '../../base/byte-budget.ts';
 import { offHeap } from '../wire/off-heap.ts';
+import type { NodeFrame } from './frames.ts';
 
 const BUFFERED_HIGH = 1024 * 1024;
 const BUFFERED_LOW = 256 * 1024;
@@ -90,7 +91,7 @@ export class FrameSender {
   }
 
   /** Sends one message as JSON. Does nothing if the socket is closing. */
-  sendMessage(message: object): void {
+  sendMessage(message: NodeFrame): void {
     this.sendFrame(JSON.stringify(message));
   }
 

@@ -34,18 +34,21 @@ const WELL_FORMED = /^[^\ud800-\udfff]*$/u;
 
 const PATH_LENGTH_MAX = 4096;
 
-/** The client's id for a message, which is echoed in the response. */
-const REF = z.union([z.string().max(REF_LENGTH_MAX), z.int()]);
+export const REF = z
+  .union([z.string().max(REF_LENGTH_MAX), z.int()])
+  .describe('The id that the client gives the message. The response repeats it.');
+const PATH = z.string().max(PATH_LENGTH_MAX).describe('The path, including the query string.');
+const KIND = 'The kind of message.';
 
 /** Unknown fields pass this schema, so that they fail only their own message and not the whole frame. */
 const PROPOSE = z.looseObject({
-  kind: z.literal('propose'),
+  kind: z.literal('propose').describe(KIND),
   ref: REF,
-  type: z.string().max(TYPE_LENGTH_MAX),
-  data: z.unknown(),
-  key: z.string().regex(KEY).optional(),
-  session: z.int().min(1).optional(),
-  seq: z.int().min(1).optional(),
+  type: z.string().max(TYPE_LENGTH_MAX).describe('The name of the command.'),
+  data: z.unknown().describe('The fields of the command.'),
+  key: z.string().regex(KEY).optional().describe('The idempotency key.'),
+  session: z.int().min(1).optional().describe('In place of `key`, a session of `open_session`.'),
+  seq: z.int().min(1).optional().describe('The number of the command within `session`.'),
 });
 
 /** Requires `session` and `seq` together, and not with `key`. With only one of them, a retry would be applied twice. */
@@ -53,33 +56,55 @@ const MARKED = PROPOSE.refine(
   ({ key, session, seq }) =>
     (session === undefined) === (seq === undefined) && (key === undefined || session === undefined),
   { message: 'send either key, or both session and seq' },
-);
+).meta({ id: 'ProposeMessage', description: 'A command. It gets `proposed` or `refused`.' });
 
-const GET = z.looseObject({
-  kind: z.literal('get'),
-  ref: REF,
-  /** The path, including the query string. */
-  path: z.string().max(PATH_LENGTH_MAX),
-});
+const GET = z
+  .looseObject({
+    kind: z.literal('get').describe(KIND),
+    ref: REF,
+    path: PATH,
+  })
+  .meta({ id: 'GetMessage', description: 'A read. It gets `got` or `refused`.' });
 
-const CALL = z.looseObject({
-  kind: z.literal('call'),
-  ref: REF,
-  method: z.enum(CALL_METHODS),
-  /** The path, including the query string. */
-  path: z.string().max(PATH_LENGTH_MAX),
-  /** Header names must be lower case, so that a header cannot appear twice. */
-  headers: z.record(z.string().regex(HEADER_NAME), z.string()).default({}),
-  /** The body as a string, so that the idempotency fingerprint covers the same bytes as over HTTP. */
-  body: z
-    .string()
-    .regex(WELL_FORMED, 'the text holds half a character; cut it between characters')
-    .optional(),
-});
+const CALL = z
+  .looseObject({
+    kind: z.literal('call').describe(KIND),
+    ref: REF,
+    method: z.enum(CALL_METHODS).describe('The HTTP method.'),
+    path: PATH,
+    /** Header names must be lower case, so that a header cannot appear twice. */
+    headers: z
+      .record(z.string().regex(HEADER_NAME), z.string())
+      .default({})
+      .describe('The headers, with names in lower case.'),
+    /** The body as a string, so that the idempotency fingerprint covers the same bytes as over HTTP. */
+    body: z
+      .string()
+      .regex(WELL_FORMED, 'the text holds half a character; cut it between characters')
+      .optional()
+      .describe('The text that HTTP would carry.'),
+  })
+  .meta({
+    id: 'CallMessage',
+    description: 'A write of the HTTP API. It gets `answered` or `refused`.',
+  });
 
-const ABANDON = z.object({ kind: z.literal('abandon'), ref: REF });
+const ABANDON = z
+  .object({
+    kind: z.literal('abandon').describe(KIND),
+    ref: REF.describe('The `ref` of the call.'),
+  })
+  .meta({
+    id: 'AbandonMessage',
+    description: 'The client stops waiting for a call, which is then answered at once.',
+  });
 
-const MESSAGE = z.discriminatedUnion('kind', [MARKED, GET, CALL, ABANDON, RESUME]);
+export const ClientMessage = z
+  .discriminatedUnion('kind', [MARKED, GET, CALL, ABANDON, RESUME])
+  .meta({
+    id: 'ClientMessage',
+    description: `A message of the client. A text frame holds one, or an array of up to ${FRAME_MESSAGES_MAX}.`,
+  });
 
 export type Ref = z.output<typeof REF>;
 export type Propose = z.output<typeof PROPOSE>;
@@ -180,7 +205,7 @@ function readMessages(values: readonly unknown[], isArray: boolean): FrameRead {
 function parseWithSchema(values: readonly unknown[], isArray: boolean): FrameRead {
   const messages: Message[] = [];
   for (const [place, value] of values.entries()) {
-    const read = parse(MESSAGE, value, locateUnder(isArray ? `/${place}` : ''));
+    const read = parse(ClientMessage, value, locateUnder(isArray ? `/${place}` : ''));
     if (read.kind === 'faults') return { kind: 'bad', faults: read.faults };
     messages.push(read.value);
   }

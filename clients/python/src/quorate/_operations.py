@@ -1341,9 +1341,9 @@ def list_jobs(
     *,
     consistency: Optional[Literal["linearizable", "local"]] = None,
     min_index: Optional[int] = None,
-    group: Optional[str] = None,
     limit: Optional[int] = None,
     cursor: Optional[str] = None,
+    group: Optional[str] = None,
     status: Optional[Literal["submitted", "queued", "dispatching", "running", "completing", "cancelling", "completed", "failed", "timeout", "cancelled"]] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
@@ -1356,9 +1356,9 @@ def list_jobs(
     Args:
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
-        group: The group that has the job, such as `job/7`; by default, `main`.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
+        group: The group that has the job, such as `job/7`; by default, `main`.
         status: Only jobs in this status.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
@@ -1368,7 +1368,7 @@ def list_jobs(
         "read",
         "GET",
         "/v1/jobs",
-        query={"consistency": consistency, "min_index": min_index, "group": group, "limit": limit, "cursor": cursor, "status": status, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "group": group, "status": status, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 
@@ -1497,9 +1497,9 @@ def list_dc_managers(
     *,
     consistency: Optional[Literal["linearizable", "local"]] = None,
     min_index: Optional[int] = None,
-    group: Optional[str] = None,
     limit: Optional[int] = None,
     cursor: Optional[str] = None,
+    group: Optional[str] = None,
     job: Optional[str] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
@@ -1512,9 +1512,9 @@ def list_dc_managers(
     Args:
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
-        group: The group that has the job, such as `job/7`; by default, `main`.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
+        group: The group that has the job, such as `job/7`; by default, `main`.
         job: Only those of this job.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
@@ -1524,7 +1524,7 @@ def list_dc_managers(
         "read",
         "GET",
         "/v1/dc-managers",
-        query={"consistency": consistency, "min_index": min_index, "group": group, "limit": limit, "cursor": cursor, "job": job, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "group": group, "job": job, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 
@@ -1648,9 +1648,9 @@ def list_gates(
     *,
     consistency: Optional[Literal["linearizable", "local"]] = None,
     min_index: Optional[int] = None,
-    group: Optional[str] = None,
     limit: Optional[int] = None,
     cursor: Optional[str] = None,
+    group: Optional[str] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
     timeout: Optional[float] = None,
@@ -1662,9 +1662,9 @@ def list_gates(
     Args:
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
-        group: The group that has the job, such as `job/7`; by default, `main`.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
+        group: The group that has the job, such as `job/7`; by default, `main`.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
         timeout: Seconds for all attempts together.
@@ -1673,7 +1673,7 @@ def list_gates(
         "read",
         "GET",
         "/v1/gates",
-        query={"consistency": consistency, "min_index": min_index, "group": group, "limit": limit, "cursor": cursor, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "group": group, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 
@@ -2313,9 +2313,9 @@ def list_dc_jobs(
     *,
     consistency: Optional[Literal["linearizable", "local"]] = None,
     min_index: Optional[int] = None,
-    group: Optional[str] = None,
     limit: Optional[int] = None,
     cursor: Optional[str] = None,
+    group: Optional[str] = None,
     job: Optional[str] = None,
     at: Optional[int] = None,
     at_time: Optional[Time] = None,
@@ -2328,9 +2328,9 @@ def list_dc_jobs(
     Args:
         consistency: `linearizable`: includes every write answered before. `local`: what this node knows.
         min_index: Wait until the node has applied this entry, so that you read your own writes.
-        group: The group that has the job, such as `job/7`; by default, `main`.
         limit: The most items to return.
         cursor: The `cursor` of the page before.
+        group: The group that has the job, such as `job/7`; by default, `main`.
         job: Only those of this job.
         at: Answer from the state after this entry.
         at_time: Answer from the state at this time: milliseconds since 1970, a time with a zone such as 2030-01-31T08:00:00Z, or a duration before now such as 2h.
@@ -2340,7 +2340,7 @@ def list_dc_jobs(
         "read",
         "GET",
         "/v1/dc-jobs",
-        query={"consistency": consistency, "min_index": min_index, "group": group, "limit": limit, "cursor": cursor, "job": job, "at": at, "at_time": at_time},
+        query={"consistency": consistency, "min_index": min_index, "limit": limit, "cursor": cursor, "group": group, "job": job, "at": at, "at_time": at_time},
         timeout=timeout,
     )
 

@@ -3636,6 +3636,8 @@ class LogRange(_LogRangeRequired, total=False):
     """Entries in order."""
     #: In a search, the oldest entry that is kept here.
     oldest: int
+    #: The search left out trimmed entries that may have matched.
+    trimmed: Literal[True]
 
 
 class Snapshots(TypedDict):

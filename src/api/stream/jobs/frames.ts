@@ -20,6 +20,11 @@ function frame<Kind extends string, Shape extends z.ZodRawShape>(
     .meta(meta);
 }
 
+const GroupEntry = LogEntry.extend({
+  group: GROUP_ID.describe('The name of the group.'),
+  incarnation: INCARNATION,
+}).meta({ id: 'GroupEntry', description: 'An entry of a job group, and its outcome.' });
+
 export const JOB_FRAMES = [
   frame(
     'groups_subscribed',
@@ -29,7 +34,7 @@ export const JOB_FRAMES = [
   frame(
     'group_entries',
     { id: 'GroupEntriesFrame', description: 'The next entries of one job group.' },
-    { items: z.array(LogEntry).describe('The entries, each with `group` and `incarnation`.') },
+    { items: z.array(GroupEntry).describe('The entries, in order.') },
   ),
   frame(
     'groups_progress',
