@@ -1,13 +1,9 @@
 /** `docs/commands.md`: every command with its fields, made of the schemas that validate them. */
-import {
-  choicesOf,
-  type JsonSchema,
-  JsonSchemas,
-  valuesOf,
-} from '../src/api/openapi/json-schemas.ts';
+import { type JsonSchema, JsonSchemas } from '../src/api/openapi/json-schemas.ts';
 import { COMMON_GROUP_PROJECTIONS } from '../src/projections/groups/group-projections.ts';
 import type { CommandRule, Projection } from '../src/projections/state-machine/projection.ts';
 import { MAIN_PROJECTIONS } from '../src/projections/registry.ts';
+import { fieldTable, titleOf } from './field-table.ts';
 
 const INTRODUCTION = `# Commands
 
@@ -41,17 +37,9 @@ function sectionOf({ name, summary, commands }: Projection): string {
   return [`## ${titleOf(name)}\n`, `${summary}\n`, ...parts].join('\n');
 }
 
-/** \`work_queue\` → Work queue. */
-function titleOf(name: string): string {
-  const words = name.replaceAll(/[-_]/g, ' ');
-  return words.charAt(0).toUpperCase() + words.slice(1);
-}
-
 function partOf(type: string, rule: CommandRule): string {
-  const rows = rowsIn(schemas.of(rule.schema));
-  const table = ['| field | value | meaning |', '|---|---|---|', ...rows, ''];
   const lines = [`### \`${type}\``, '', `${rule.summary} ${proposerOf(rule)}`, ''];
-  return [...lines, ...(rows.length === 0 ? [] : table)].join('\n');
+  return [...lines, ...fieldTable(schemas.of(rule.schema), valueOf)].join('\n');
 }
 
 const PROPOSERS = { client: 'Role', duty: 'Duty', engine: 'Engine' } as const;
@@ -61,58 +49,8 @@ function proposerOf({ origin, role, since }: CommandRule): string {
   return since > 1 ? `*${proposer}. Rules version ${since}.*` : `*${proposer}.*`;
 }
 
-/** A row for each field, and for each field inside it. */
-function rowsIn({ properties = {}, required = [] }: JsonSchema, path = ''): readonly string[] {
-  return Object.entries(properties).flatMap(([name, schema]) => {
-    const field = `${path}${name}`;
-    const { description = '' } = schema;
-    const cells = [`\`${field}\``, valueOf(schema, required.includes(name)), description];
-    return [`| ${cells.map(cellOf).join(' | ')} |`, ...rowsWithin(schema, field)];
-  });
-}
-
-function cellOf(text: string): string {
-  return text.replaceAll('|', '\\|').replaceAll('\n', ' ');
-}
-
-function rowsWithin(schema: JsonSchema, field: string): readonly string[] {
-  const items = schema['items'] as JsonSchema | undefined;
-  const within = items === undefined ? [] : rowsIn(items, `${field}[].`);
-  const choices = choicesOf(schema).flatMap((choice) => rowsWithin(choice, field));
-  return [...rowsIn(schema, `${field}.`), ...within, ...choices];
-}
-
-function valueOf(schema: JsonSchema, isRequired: boolean): string {
-  const kind = kindOf(schema);
+function valueOf(kind: string, isRequired: boolean, schema: JsonSchema): string {
   if (isRequired) return `${kind}, required`;
   const initial = JSON.stringify(schema['default']);
   return initial === undefined ? kind : `${kind}; \`${initial}\``;
-}
-
-const KINDS: Readonly<Record<string, string>> = {
-  string: 'text',
-  integer: 'whole number',
-  number: 'number',
-  boolean: '`true` or `false`',
-  null: '`null`',
-  array: 'list',
-  object: 'object',
-};
-
-function kindOf(schema: JsonSchema): string {
-  const choices = choicesOf(schema);
-  if (choices.length > 0) return choices.map(kindOf).join(' or ');
-  const values = valuesOf(schema);
-  if (values.length > 0) return values.map((value) => `\`${String(value)}\``).join(', ');
-  return (KINDS[String(schema['type'])] ?? 'any JSON') + boundsOf(schema);
-}
-
-/** `0 to 100`; numbers that only have to be exact are not bounded. */
-function boundsOf(schema: JsonSchema): string {
-  const { minimum = 0, maximum } = schema as {
-    readonly minimum?: number;
-    readonly maximum?: number;
-  };
-  if (maximum !== undefined) return ` from ${minimum} to ${maximum}`;
-  return minimum === 0 ? '' : ` from ${minimum}`;
 }
