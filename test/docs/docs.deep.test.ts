@@ -31,6 +31,8 @@ const IN_A_CLONE = ['README.md', 'docs/campaign.md', 'docs/webhooks.md'];
 const OF_PROGRAMS = [
   'api',
   'client',
+  'events',
+  'watch',
   'assignments',
   'jobs',
   'source-endpoints',
