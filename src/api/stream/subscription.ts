@@ -240,7 +240,7 @@ export class Subscription {
     this.#skipTo(await skipToSince(group.history, this.#covered, filter));
     for await (const step of readBacklog(group.history, this.#covered, filter)) {
       this.#noteMismatches(step);
-      if (!(await this.#sendAll(step.entries))) return;
+      if (!(await this.#sendAll(step))) return;
       this.#skipTo(step.covered);
       if (hub.covers(this.#covered)) return;
     }
@@ -260,11 +260,11 @@ export class Subscription {
    * Sends a chunk. Entries are decoded only when the send buffer has room, so a stalled client keeps none on the heap.
    * @returns whether to continue reading
    */
-  async #sendAll(chunk: readonly RecordedEntry[]): Promise<boolean> {
+  async #sendAll({ entries: chunk, covered }: BacklogStep): Promise<boolean> {
     for (let sent = 0; sent < chunk.length;) {
       await this.#untilRoom();
       if (!this.#maySend) return false;
-      sent += this.#sendFirst(chunk.slice(sent));
+      sent += this.#sendFirst(chunk.slice(sent), covered);
     }
     return !this.#isStopped;
   }
@@ -274,11 +274,11 @@ export class Subscription {
   }
 
   /** Sends one frame and returns the number of entries that it covers, which is at least one. */
-  #sendFirst(entries: readonly RecordedEntry[]): number {
+  #sendFirst(entries: readonly RecordedEntry[], covered: number): number {
     const { filter, group } = this.#options;
     const gathering = new BatchBuilder(filter);
     const left = entries.findIndex((entry) => !gathering.tryAdd(storedItem(group.id.id, entry)));
-    this.#send(gathering.batch());
+    this.#send(left === -1 ? { ...gathering.batch(), covered } : gathering.batch());
     return left === -1 ? entries.length : left;
   }
 
