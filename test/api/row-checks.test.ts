@@ -1,9 +1,8 @@
-/** Over histories of all commands, a 304 is always true, and an item loses no recorded value. */
+/** A 304 is always true, and an item loses no recorded value. `watch/mirror.deep.test.ts` adds a long history with upgrades. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { realClock } from '../../src/base/real-clock.ts';
 import { jobView } from '../../src/projections/jobs/job-queries.ts';
-import { RULES_VERSION } from '../../src/projections/state-machine/rules.ts';
 import { workView } from '../../src/projections/work-queue/queries.ts';
 import { ABANDONING, anyStep, type Step } from '../support/projections/any-history.ts';
 import { proposed } from '../support/projections/command-table.ts';
@@ -15,7 +14,7 @@ import {
 } from './row-checks.ts';
 
 const SEED = Number(process.env['TEST_SEED'] ?? 1);
-const STEPS = 1000;
+const STEPS = 600;
 
 /** A world has elections, which a node with a single voter lacks. */
 function nodeOf(world: World): CheckedNode {
@@ -52,12 +51,9 @@ function checked(world: World) {
   return { run, live, notModified: reads.notModified };
 }
 
-test.each([
-  ['from the first rules, with upgrades', 1],
-  ['under the newest rules', RULES_VERSION],
-])('a random history %s, and a restore', async (_name, rules) => {
-  const { run, live, notModified } = checked(new World().raiseRules(rules));
-  const steps = fc.sample(anyStep, { numRuns: STEPS, seed: SEED + rules, unbiased: true });
+test('a random history with a restore', async () => {
+  const { run, live, notModified } = checked(new World().raiseRules());
+  const steps = fc.sample(anyStep, { numRuns: STEPS, seed: SEED, unbiased: true });
   for (const step of steps.slice(0, STEPS / 2)) await live(step);
   await run('begin_history', { history: 'restored', base: 'first', after: 100 });
   for (const step of steps.slice(STEPS / 2)) await live(step);

@@ -1,4 +1,7 @@
-/** Over a history of all commands, a mirror of each list equals REST at every index, wherever its changes come from. */
+/**
+ * Over a history of all commands, a mirror of each list equals REST at every index, wherever its changes come from. After
+ * each entry, every 304 is true and no item has lost a value.
+ */
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
@@ -22,6 +25,7 @@ import { apply, type Rows, Watching } from '../../support/api/watching.ts';
 import { anyStep, type Step } from '../../support/projections/any-history.ts';
 import { proposed } from '../../support/projections/command-table.ts';
 import { DAWN } from '../../support/projections/world.ts';
+import { createConditionalReadCheck, createKeptValuesCheck } from '../row-checks.ts';
 
 const SEED = Number(process.env['TEST_SEED'] ?? 1);
 const STEPS = repetitions(6000, 2000);
@@ -68,6 +72,7 @@ let now = DAWN;
 const recorded = new Map<number, ReadonlyMap<string, string>>();
 const live: Watching[] = [];
 const pins: Pin[] = [];
+let rowChecks: readonly (() => Promise<void>)[] = [];
 
 const head = (): number => running.group.machine.position.index;
 const open = (path: string) => LISTS.parse({ watch: path }, LOCAL_CALLER).lists[0]!;
@@ -121,6 +126,7 @@ async function record(): Promise<void> {
 async function write(type: string, data: Readonly<Record<string, unknown>>, extras = {}) {
   await running.group.propose({ type, data, ...extras }, 'control');
   await record();
+  for (const check of rowChecks) await check();
 }
 
 /** A single node stays in one term, so the test makes all state machines see new terms at the same entries. */
@@ -155,6 +161,7 @@ beforeAll(async () => {
   const due = machine.due.bind(machine);
   vi.spyOn(machine, 'due').mockReturnValue(NOTHING_DUE);
   const elect = allowElections();
+  rowChecks = [createConditionalReadCheck(running.node), createKeptValuesCheck(running.node)];
   await record();
   for (const paths of CONNECTIONS) live.push(await new Watching(url, paths).reaches(head()));
   const isOrdinary = ({ intent: { type } }: Step): boolean =>
