@@ -269,18 +269,16 @@ const folds: FoldsOf<Facts> = {
   webhook_put: (tables, { id }, { data, token }) => {
     const { url: origin, secret: sealed, events, format, queues = null } = data as NewWebhook;
     const before = tables.of(WEBHOOKS).get(id) ?? { ...UNUSED, id, incarnation: token };
-    tables
-      .of(WEBHOOKS)
-      .put({
-        ...before,
-        ...NO_ERROR,
-        origin,
-        sealed,
-        events,
-        format,
-        changed_index: token,
-        queues,
-      });
+    tables.of(WEBHOOKS).put({
+      ...before,
+      ...NO_ERROR,
+      origin,
+      sealed,
+      events,
+      format,
+      changed_index: token,
+      queues,
+    });
   },
   webhook_deleted: (tables, { id }) => {
     advanceCursor(tables, id, webhookRow(tables, id).queued, 'skipped');

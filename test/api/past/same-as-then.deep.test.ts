@@ -97,6 +97,8 @@ function questionFor(endpoint: Endpoint, alert_id: string | undefined): Question
   return { endpoint, params, query: endpoint.path === '/v1/stats/windows' ? ofStats : {} };
 }
 
+/** A page of the past names today's history, as its header does. */
+const PAGE_HISTORY = /"history":"(cluster-of-the-test|restored)",/;
 const NEVER = new AbortController().signal;
 
 /** Calls the endpoint without HTTP, which would take ten times as long. */
@@ -111,8 +113,10 @@ async function answerTo({ endpoint, params, query }: Question, when: Fields = {}
     body: undefined,
     gone: () => NEVER,
   });
-  if (reply.kind === 'content') return `[200,${reply.headers['etag'] ?? 0},${String(reply.body)}]`;
-  return JSON.stringify([reply.problem.status, reply.problem.detail]);
+  if (reply.kind !== 'content') return JSON.stringify([reply.problem.status, reply.problem.detail]);
+  // The hash in an ETag depends on the order of fields, which a snapshot may change.
+  const etag = reply.headers['etag']?.replace(/-\w+/, '') ?? 0;
+  return `[200,${etag},${String(reply.body).replace(PAGE_HISTORY, '')}]`;
 }
 
 async function firstItemAlert(): Promise<string | undefined> {

@@ -79,7 +79,7 @@ async function refusalOf(url: string, query: string): Promise<unknown> {
 }
 
 test('a subscription ends after its last entry, with the reason why its group ended', async () => {
-  const { url } = await startNode({ dataDir: await temporaryFolder() });
+  const { url } = await startNode({ directory: await temporaryFolder() });
   const client = connect(url);
   const follow = async (group: string, after = 0) => {
     const listening = await Listening.connect(url, `after=${after}&group=${group}`);
@@ -117,7 +117,6 @@ test('a subscription ends after its last entry, with the reason why its group en
   expect(await refusalOf(url, 'group=job/3')).toMatchObject({ code: 'unknown-group' });
   for (const query of ['group=job/*&after=5', 'group=job/*&after=none', 'after=position'])
     expect(await refusalOf(url, query)).toMatchObject({ errors: [{ pointer: '/query/after' }] });
-  await client.close();
 });
 
 test('job/* has each entry of each job group once, across nodes, rests and ends', async () => {
@@ -173,7 +172,8 @@ test('job/* has each entry of each job group once, across nodes, rests and ends'
   await arrived();
   const all = new JobsFollower();
   await all.connect(c, `${FILTER}&since=1h`);
-  expect(all.locks.toSorted()).toEqual([early, ...written].toSorted());
+  // A follower that has just loaded a group learns from its leader what is committed.
+  await expect.poll(() => all.locks.toSorted()).toEqual([early, ...written].toSorted());
   all.position['history'] = 'another';
   expect(await all.connect(c, 'after=position', 'error')).toMatchObject({
     problem: { code: 'diverged' },
@@ -183,5 +183,4 @@ test('job/* has each entry of each job group once, across nodes, rests and ends'
   const partial = { code: 'unknown-group', group: 'job/elsewhere', voters: ['a'] };
   expect(await until('it ends', () => follower.of('error')[0])).toMatchObject({ problem: partial });
   expect(await refusalOf(c, 'group=job/*')).toMatchObject(partial);
-  await Promise.all([client.close(), atA.close()]);
 });

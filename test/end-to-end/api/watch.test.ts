@@ -1,4 +1,4 @@
-/** One mirror of the items, kept through killed leaders, restarts, a trimmed log and a restore. */
+/** One mirror of the items, kept through a trimmed log, killed leaders, restarts and a restore. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type Client, connect, type LogPosition } from '../../../src/client/client.ts';
@@ -80,15 +80,18 @@ async function listed(url: string, query: string): Promise<readonly Item[]> {
 }
 
 /** Restarts all nodes after a snapshot, so that none has the changes before it in memory. */
-async function restartAll(cluster: ClusterProcesses, LOG_RETENTION = 'all'): Promise<void> {
+async function restartAll(cluster: ClusterProcesses): Promise<void> {
   await cluster.agreed();
   for (const id of cluster.ids) await cluster.change(id, '/v1/raft/snapshot', {});
   await cluster.stop();
-  await cluster.startAll({ LOG_RETENTION });
+  await cluster.startAll();
 }
 
 test('a mirror gets each change once, and is told when it must start over', async () => {
-  const cluster = await startCluster(['a', 'b', 'c'], { hasFixedUrls: true });
+  const cluster = await startCluster(['a', 'b', 'c'], {
+    hasFixedUrls: true,
+    settings: { LOG_RETENTION: '30d' },
+  });
   const client = cluster.client();
   const mirror = new Mirror();
   const expectEqualToRest = async (url = cluster.urls[0]!): Promise<void> =>
@@ -96,10 +99,22 @@ test('a mirror gets each change once, and is told when it must start over', asyn
       still(await listed(url, 'consistency=linearizable')),
     );
 
-  // The watch begins at the leader, and the leader is killed twice while work goes on.
+  await mirror.follow(client)((await client.work.add({ work_id: 'gone' })).index);
+  expect([...mirror.rows.keys()]).toEqual(['gone']);
+  await client.work.cancel('gone');
+  await client.queues.purge('default');
+  await cluster.agreed();
+  // Retention alone would keep these entries for ten minutes, for their idempotency keys.
+  expect(await quorate('forget', '--yes', '--url', cluster.urls.join())).toMatchObject({ code: 0 });
+  await restartAll(cluster);
+  mirror.statuses.clear();
+  mirror.states.clear();
+  await mirror.follow(client)((await cluster.agreed()).index);
+  expect([mirror.resets, mirror.rows.size]).toEqual([['trimmed'], 0]);
+
+  // The watch resumes at the leader, and the leader is killed twice while work goes on.
   const first = cluster.node(await cluster.leader()).url;
-  let finish = mirror.follow(connect([first, ...cluster.urls.filter((url) => url !== first)]));
-  await until('the watch has begun', () => mirror.position);
+  const finish = mirror.follow(connect([first, ...cluster.urls.filter((url) => url !== first)]));
   for (let round = 0; round < 2; round++) {
     const leader = await cluster.leader();
     const seen = mirror.rows.size;
@@ -116,34 +131,17 @@ test('a mirror gets each change once, and is told when it must start over', asyn
   await work(client, 10);
   await restartAll(cluster);
   await mirror.follow(client)(await work(client, 1));
-  expect(mirror.resets).toEqual([]);
-  expect([...mirror.statuses.values()]).toEqual(
-    Array(made).fill(['pending', 'claimed', 'completed']),
+  expect(mirror.resets).toEqual(['trimmed']);
+  expect([...mirror.statuses.values()].map(String)).toEqual(
+    Array(made).fill('pending,claimed,completed'),
   );
   for (const [index, rows] of mirror.states)
     expect(still(rows), `at ${index}`).toEqual(still(await listed(first, `at=${index}`)));
 
-  await client.queues.purge('default');
-  await restartAll(cluster, '100 entries');
-  await until('all logs are trimmed beyond the mirror', async () => {
-    await Promise.all(
-      Array.from({ length: 100 }, (_, n) => client.locks.acquire(`l${n}`, { owner: 'o' })),
-    );
-    for (const id of cluster.ids) await cluster.change(id, '/v1/raft/snapshot', {});
-    const stats = await Promise.all(cluster.nodes.map((node) => node.request('/v1/log/stats')));
-    return stats.every((one) => Number(one?.body['oldest']) > mirror.position!.index + 1);
-  });
-  await restartAll(cluster, '100 entries');
-  await mirror.follow(client)(await work(client, 3));
-  expect(mirror.resets).toEqual(['trimmed']);
-  expect(mirror.rows.size).toBe(3);
-  await expectEqualToRest();
-
   // The mirror sees two items that the backup lacks.
   const file = join(await temporaryFolder(), 'fleet.backup');
   expect(await quorate('backup', file, '--url', first)).toMatchObject({ code: 0 });
-  finish = mirror.follow(client);
-  await finish(await work(client, 2));
+  await mirror.follow(client)(await work(client, 2));
   await cluster.stop();
   const restored = await planCluster();
   const restoring = ['restore', file, '--data-dir', restored.directory('a'), '--node-id', 'a'];
@@ -152,6 +150,6 @@ test('a mirror gets each change once, and is told when it must start over', asyn
   await restored.ready('a');
   await mirror.follow(restored.client())(await work(restored.client(), 4));
   expect(mirror.resets).toEqual(['trimmed', 'diverged']);
-  expect(mirror.rows.size).toBe(7);
+  expect(mirror.rows.size).toBe(made - 2);
   await expectEqualToRest(restored.urls[0]);
 });

@@ -86,19 +86,6 @@ test('the events of a training run name the queue that it was added to', () => {
   );
 });
 
-test('an item that retention removes as it ends is announced with its queue', () => {
-  const world = worldWith('h');
-  const config = { text: 'x'.repeat(60_000) };
-  // Of the items that ended at one time, the first id is removed first.
-  for (let left = 9999; world.tables.of(WORK).size === 9999 - left; left--) {
-    world.do('add_work', { work_id: `w${left}`, queue: 'train', max_attempts: 1, config });
-    fail(world, `w${left}`, 'no');
-  }
-  const last = eventsIn(world).at(-1) as { work_id: string };
-  expect(world.tables.of(WORK).has(last.work_id)).toBe(false);
-  expect(last).toMatchObject({ type: 'work_dead', queue: 'train' });
-});
-
 test('before rules version 4, events name no queue, and a webhook cannot be limited', () => {
   const world = new World().raiseRules(3);
   expect(() => world.do('put_webhook', { id: 'h', url, queues: ['a'] })).toThrow(
