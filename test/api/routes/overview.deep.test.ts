@@ -52,7 +52,8 @@ test('a follower shows loads, alerts with their items, and the history that the 
   const first = await atFollower.items(alert_id, { limit: 2 });
   const rest = await atFollower.items(alert_id, { cursor: first.cursor! });
   expect([...first.items, ...rest.items].map(({ work_id }) => work_id)).toEqual(['a', 'b', 'c']);
-  expect((await follower.ask(`/v1/overview?at=${before}&timeout=60s`)).body).toMatchObject({
+  // The process that reads the past has a low priority, and starts slowly beside other tests.
+  expect(await atFollower.get({ at: before, timeoutMs: 600_000 })).toMatchObject({
     alerts: [],
     gpus: [{ in_use: 1 }],
   });

@@ -71,6 +71,12 @@ class Cluster {
     await this.pass(1_000);
   }
 
+  /** n4 campaigns first, but loses to n3 if the others have yet to notice the loss. Then n3 hands over. */
+  async killHighest(): Promise<void> {
+    this.node('n5').kill();
+    expect(await this.pass(PREFERRED_MS)).toBe('n4');
+  }
+
   /** Returns the HTTP status that the command would get. */
   async command(type: string, data: Record<string, unknown>, at = this.world.leader!) {
     const reply = this.world.clients.command(at, { type, data, actor: 'test' });
@@ -98,8 +104,7 @@ describe('in the mode bully', () => {
 
   test('a higher voter takes over when it has been back for a lease, and gives the reason', async () => {
     const cluster = await Cluster.settled('bully');
-    cluster.node('n5').kill();
-    await cluster.pass(3_000);
+    await cluster.killHighest();
     expect(cluster.passedOver).toEqual({ n5: 'it does not answer' });
     cluster.node('n5').start();
     expect(await cluster.pass(LEASE_MS - 1_000)).toBe('n4');
@@ -112,8 +117,7 @@ describe('in the mode bully', () => {
 
   test('a higher voter that keeps crashing causes no election', async () => {
     const cluster = await Cluster.settled('bully');
-    cluster.node('n5').kill();
-    await cluster.pass(2_000);
+    await cluster.killHighest();
     const { term } = cluster;
     for (let round = 0; round < 5; round += 1) {
       cluster.node('n5').start();
