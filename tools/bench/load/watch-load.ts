@@ -30,7 +30,7 @@ const FOLLOWERS = {
     idOf: ({ key }: Item) => key,
   },
   subscription: {
-    query: (queue: string) => `after=head&fact=work_added&subject=${queue}`,
+    query: (queue: string) => `after=head&fact=work_added&subject=queue:${queue}`,
     idOf: ({ data }: Item) => data?.work_id,
   },
 };
@@ -52,8 +52,7 @@ function rejectFault(step: Frame | Item): void {
   if (FAULTS.includes(step.kind ?? '')) throw new Error(`the node sent ${JSON.stringify(step)}`);
 }
 
-/** Opens a websocket, and resolves when the node has sent its first frame. */
-async function open(query: string, receive: (frame: Frame) => void): Promise<WebSocket> {
+function open(query: string, receive: (frame: Frame) => void): WebSocket {
   const address = `${urls[0]!.replace(/^http/, 'ws')}/v1/stream?${query}`;
   const socket = new WebSocket(address, { perMessageDeflate: false });
   socket.on('message', (data: Buffer) => {
@@ -62,14 +61,13 @@ async function open(query: string, receive: (frame: Frame) => void): Promise<Web
       receive(frame);
     }
   });
-  await once(socket, 'message');
   return socket;
 }
 
 /** Follows one queue. Resolves with a function that tells whether all its items have arrived. */
 async function follow(position: number): Promise<() => boolean> {
   let expected = position % SPREAD_QUEUES;
-  await open(follower.query(spreadQueue(position)), ({ items = [] }) => {
+  const socket = open(follower.query(spreadQueue(position)), ({ items = [] }) => {
     for (const item of items) {
       rejectFault(item);
       const id = follower.idOf(item);
@@ -79,6 +77,7 @@ async function follow(position: number): Promise<() => boolean> {
       expected += SPREAD_QUEUES;
     }
   });
+  await once(socket, 'message');
   return () => expected >= writes;
 }
 
@@ -90,9 +89,10 @@ function nextProposal(due: number): object {
 
 const followers: (() => boolean)[] = [];
 for (let position = 0; position < inFlight; position++) followers.push(await follow(position));
-const writer = await open('after=none&answers=brief', ({ kind, ref, index }) => {
+const writer = open('after=none&answers=brief', ({ kind, ref, index }) => {
   if (kind === 'proposed') counter.answered(ref, index);
 });
+await once(writer, 'open');
 counter.keepRate(rate, (due) => {
   const proposals = due.slice(0, writes - dueAt.length).map(nextProposal);
   if (proposals.length > 0) writer.send(JSON.stringify(proposals));
