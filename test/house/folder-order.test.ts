@@ -17,8 +17,8 @@ const ORDER = `
   protocols/raft protocols/etcd protocols/group protocols/hosting protocols/swim/core protocols/swim protocols/fleet
   protocols/upgrade protocols/webhooks protocols/checkpoints
   config
-  api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/watch api/stream api/openapi
-  api/admin api/routes api/compat api/page api/server
+  api/wire api/responses api/past api/state api/validation api/access api/metrics api/endpoint api/watch
+  api/stream/wire api/stream/entries api/stream/jobs api/stream api/openapi api/admin api/routes api/compat api/page api/server
   node/etcd node/engines node/services node
   client/connection client/calls client/events client/worker client
   dashboard dashboard/views

@@ -72,7 +72,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B76'],
     patches: [
       {
-        file: 'api/stream/cursor-wait.ts',
+        file: 'api/stream/entries/cursor-wait.ts',
         find: '  if (isKnown(group, cursor)) return undefined;',
         replace: '  if (isKnown(group, cursor) || cursor.index >= 0) return undefined;',
       },
@@ -98,7 +98,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B76'],
     patches: [
       {
-        file: 'api/stream/cursor-wait.ts',
+        file: 'api/stream/entries/cursor-wait.ts',
         find: "  if (point.kind === 'refused')\n    return problem(",
         replace:
           "  if (point.kind === 'refused') return undefined;\n  if (point.kind === 'refused')\n    return problem(",
@@ -112,7 +112,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B77'],
     patches: [
       {
-        file: 'api/stream/subscription.ts',
+        file: 'api/stream/entries/subscription.ts',
         find: '      covered: this.#covered,\n      head,',
         replace: '      covered: head,\n      head,',
       },
@@ -125,7 +125,7 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B77'],
     patches: [
       {
-        file: 'api/stream/backlog.ts',
+        file: 'api/stream/entries/backlog.ts',
         find: 'history.read(after + 1, {})',
         replace: 'history.read(Math.max(1, after), {})',
       },
@@ -138,12 +138,12 @@ export const SERVICE_MUTATIONS: readonly Mutation[] = [
     bugs: ['B77'],
     patches: [
       {
-        file: 'api/stream/hub.ts',
+        file: 'api/stream/entries/hub.ts',
         find: '    return after >= this.#first - 1;',
         replace: '    return after >= this.#first - 2;',
       },
       {
-        file: 'api/stream/hub.ts',
+        file: 'api/stream/entries/hub.ts',
         find: '    let index = after + 1;',
         replace: '    let index = Math.max(after + 1, this.#first);',
       },

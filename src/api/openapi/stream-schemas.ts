@@ -1,7 +1,7 @@
 /** Describes the websocket of `/v1/stream`. OpenAPI has no keywords for websockets, so an extension holds it. */
 import { CLOSE } from '../stream/connection.ts';
-import { NodeFrame } from '../stream/frames.ts';
-import { ClientMessage } from '../stream/messages.ts';
+import { NodeFrame } from '../stream/wire/frames.ts';
+import { ClientMessage } from '../stream/wire/messages.ts';
 import type { JsonSchema, JsonSchemas } from './json-schemas.ts';
 
 export interface WebsocketDescription {

@@ -18,7 +18,7 @@ import type { ServedNode } from '../state/served-node.ts';
 import { Groups, LogEntry, LogPage, LogRange, LogStats } from '../responses/log.ts';
 import { CUT_OFF } from '../state/group-contact.ts';
 import { findDivergence } from '../wire/history.ts';
-import { catchUpToCursor } from '../stream/cursor-wait.ts';
+import { catchUpToCursor } from '../stream/entries/cursor-wait.ts';
 import { problem, type Problem } from '../wire/problem.ts';
 import { content, type Endpoint, JSON_TYPE, ok, type Reply } from '../endpoint/endpoint.ts';
 import { isSearch, SEARCH, searchRange } from './log-search.ts';

@@ -11,7 +11,7 @@
  */
 import type { CallHandler } from '../endpoint/call-router.ts';
 import { validationProblem, problem } from '../wire/problem.ts';
-import type { Call, Ref } from './messages.ts';
+import type { Call, Ref } from './wire/messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
 /**

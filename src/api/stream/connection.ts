@@ -24,7 +24,7 @@ import { adviseFor } from '../wire/lost-majority.ts';
 import { validationProblem, problem, type Problem } from '../wire/problem.ts';
 import { Calls } from './calls.ts';
 import { EndMonitor } from './end-monitor.ts';
-import type { JobsPosition } from './jobs/frames.ts';
+import type { JobsPosition } from './wire/job-frames.ts';
 import { Liveness } from './liveness.ts';
 import {
   type RequestMessage,
@@ -32,18 +32,22 @@ import {
   type ParsedFrame,
   parseFrameText,
   unknownMember,
-} from './messages.ts';
-import { FrameSender, STALL_MS_MAX } from './frame-sender.ts';
+} from './wire/messages.ts';
+import { FrameSender, STALL_MS_MAX } from './wire/frame-sender.ts';
 import { type ResponseDetail, Proposals } from './proposals.ts';
 import { Reads } from './reads.ts';
 import { Replies } from './replies.ts';
 import type { TimeSlicer } from './time-slicer.ts';
-import { Subscription, type SubscriptionEnd, type SubscriptionOptions } from './subscription.ts';
+import {
+  Subscription,
+  type SubscriptionEnd,
+  type SubscriptionOptions,
+} from './entries/subscription.ts';
 import {
   type HandleFactory,
   type SubscriptionHandle,
   NullSubscription,
-} from './null-subscription.ts';
+} from './entries/null-subscription.ts';
 
 /** The close codes that the server sends. Clients choose their next action by the code. */
 export const CLOSE = {

@@ -12,7 +12,7 @@ import { sealOf } from '../../projections/groups/seal.ts';
 import type { Group } from '../../protocols/group/group.ts';
 import type { ServedNode } from '../state/served-node.ts';
 import type { Problem } from '../wire/problem.ts';
-import { endInMain, goneProblem, sealedProblem } from './group-end.ts';
+import { endInMain, goneProblem, sealedProblem } from './wire/group-end.ts';
 
 /** The interval between checks whether the client has every entry. */
 const CHECK_MS: Milliseconds = 50;

@@ -30,7 +30,7 @@ import { inexactNumbers } from '../validation/lossy-input.ts';
 import { TIGHT_LIMITS } from '../validation/parse.ts';
 import type { Problem } from '../wire/problem.ts';
 import { parseSessionKey } from '../../base/session-key.ts';
-import type { Propose, Ref } from './messages.ts';
+import type { Propose, Ref } from './wire/messages.ts';
 import { FAILED, type Replies } from './replies.ts';
 
 const LOCATIONS = { type: '/type', data: locateUnder('/data') };

@@ -13,8 +13,8 @@ import type { ByteBudget } from '../../base/byte-budget.ts';
 import type { Reply } from '../endpoint/endpoint.ts';
 import type { ReadHandler } from '../endpoint/query-router.ts';
 import { checkReadBudget } from '../endpoint/fastify-adapter.ts';
-import type { Get, Ref } from './messages.ts';
-import type { FrameSender } from './frame-sender.ts';
+import type { Get, Ref } from './wire/messages.ts';
+import type { FrameSender } from './wire/frame-sender.ts';
 import { FAILED, type Replies } from './replies.ts';
 import type { TimeSlicer } from './time-slicer.ts';
 

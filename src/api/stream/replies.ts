@@ -10,8 +10,8 @@
  */
 import { adviseFor } from '../wire/lost-majority.ts';
 import { problem, type Problem } from '../wire/problem.ts';
-import type { Ref } from './messages.ts';
-import type { FrameSender } from './frame-sender.ts';
+import type { Ref } from './wire/messages.ts';
+import type { FrameSender } from './wire/frame-sender.ts';
 
 /** The maximum number of in-flight messages per connection. Further messages are rejected with `backpressure`. */
 const UNDER_WAY_MAX = 4096;

@@ -43,15 +43,15 @@ import type { Endpoint } from '../endpoint/endpoint.ts';
 import type { WatchRequest } from '../watch/list-paths.ts';
 import type { Watch, WatchClient } from '../watch/watch.ts';
 import { WATCH_PARAMETER, Watches } from '../watch/watches.ts';
-import { catchUpToCursor, catchUpToLeader } from './cursor-wait.ts';
-import { createFilter, type Filter } from './filter.ts';
+import { catchUpToCursor, catchUpToLeader } from './entries/cursor-wait.ts';
+import { createFilter, type Filter } from './entries/filter.ts';
 import { CLOSE, Connection } from './connection.ts';
-import { GROUP_RING_BYTES_MAX, Hub } from './hub.ts';
-import { goneProblemByName } from './group-end.ts';
+import { GROUP_RING_BYTES_MAX, Hub } from './entries/hub.ts';
+import { goneProblemByName } from './wire/group-end.ts';
 import { checkStart, followAllJobs } from './jobs/admission.ts';
 import { ALL_JOBS } from './jobs/job-groups.ts';
-import type { HandleFactory } from './null-subscription.ts';
-import { machineFilter } from './machine-filter.ts';
+import type { HandleFactory } from './entries/null-subscription.ts';
+import { machineFilter } from './entries/machine-filter.ts';
 import { TimeSlicer } from './time-slicer.ts';
 
 /** The maximum number of open websockets. Further upgrades are rejected with `backpressure`. */

@@ -1,6 +1,6 @@
 /** Long answers wait for their clients outside the heap, and within a limit. `npm run limits` tries real sockets. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { FrameSender } from '../../../src/api/stream/frame-sender.ts';
+import { FrameSender } from '../../../src/api/stream/wire/frame-sender.ts';
 import { ByteBudget } from '../../../src/base/byte-budget.ts';
 import { VirtualClock } from '../../support/virtual-clock.ts';
 import { Asking } from '../ask.ts';

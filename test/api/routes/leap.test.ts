@@ -2,8 +2,8 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { AppliedIndexWaiter } from '../../../src/api/state/applied-index.ts';
-import { Hub } from '../../../src/api/stream/hub.ts';
-import { NullSubscription } from '../../../src/api/stream/null-subscription.ts';
+import { Hub } from '../../../src/api/stream/entries/hub.ts';
+import { NullSubscription } from '../../../src/api/stream/entries/null-subscription.ts';
 import type { Group } from '../../../src/protocols/group/group.ts';
 import { NodeMemory } from '../../../src/protocols/group/node-memory.ts';
 import { MAIN } from '../../support/log/fixtures.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { IndexRuns, RUNS_MAX } from '../../../src/api/stream/index-runs.ts';
+import { IndexRuns, RUNS_MAX } from '../../../src/api/stream/entries/index-runs.ts';
 import { seeded } from '../../support/random.ts';
 
 test('a cursor reaches over exactly the indexes that were added, in whatever order', () => {

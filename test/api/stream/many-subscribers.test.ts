@@ -1,9 +1,9 @@
 /** The work that a node does for its subscribers must not grow with the product of subscribers and entries. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Audience } from '../../../src/api/stream/audience.ts';
-import { createFilter } from '../../../src/api/stream/filter.ts';
-import { Hub, WAKES_MAX } from '../../../src/api/stream/hub.ts';
-import { machineFilter } from '../../../src/api/stream/machine-filter.ts';
+import { Audience } from '../../../src/api/stream/entries/audience.ts';
+import { createFilter } from '../../../src/api/stream/entries/filter.ts';
+import { Hub, WAKES_MAX } from '../../../src/api/stream/entries/hub.ts';
+import { machineFilter } from '../../../src/api/stream/entries/machine-filter.ts';
 import { BEATS_MAX } from '../../../src/api/stream/stream.ts';
 import { TYPE_FILTER } from '../../../src/api/validation/type-filter.ts';
 import { Listening } from '../../support/api/listening.ts';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { LOCAL_CALLER } from '../../../src/api/access/roles.ts';
 import { ok } from '../../../src/api/endpoint/endpoint.ts';
-import { FrameSender, type Socket } from '../../../src/api/stream/frame-sender.ts';
+import { FrameSender, type Socket } from '../../../src/api/stream/wire/frame-sender.ts';
 import { Proposals } from '../../../src/api/stream/proposals.ts';
 import { Reads } from '../../../src/api/stream/reads.ts';
 import { Replies } from '../../../src/api/stream/replies.ts';

@@ -4,10 +4,10 @@ import { unknownGroup } from '../../endpoint/query.ts';
 import type { AppliedIndexWaiter } from '../../state/applied-index.ts';
 import type { ServedNode } from '../../state/served-node.ts';
 import { type Problem, validationProblem } from '../../wire/problem.ts';
-import { catchUpToCursor } from '../cursor-wait.ts';
-import type { Filter } from '../filter.ts';
-import type { HandleFactory } from '../null-subscription.ts';
-import type { JobsPosition } from './frames.ts';
+import { catchUpToCursor } from '../entries/cursor-wait.ts';
+import type { Filter } from '../entries/filter.ts';
+import type { HandleFactory } from '../entries/null-subscription.ts';
+import type { JobsPosition } from '../wire/job-frames.ts';
 import { ALL_JOBS, checkAllHosted } from './job-groups.ts';
 import { JobsSubscription } from './jobs-subscription.ts';
 

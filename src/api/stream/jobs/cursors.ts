@@ -10,7 +10,7 @@
  */
 import type { ByteBudget } from '../../../base/byte-budget.ts';
 import type { GroupId } from '../../../log/format/group.ts';
-import type { JobsPosition, PositionPatch } from './frames.ts';
+import type { JobsPosition, PositionPatch } from '../wire/job-frames.ts';
 
 /** The estimated memory of a cursor, with its places in the queues and in a patch. */
 const CURSOR_BYTES = 256;

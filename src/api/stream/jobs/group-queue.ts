@@ -11,9 +11,9 @@ import type { Group } from '../../../protocols/group/group.ts';
 import { Compacted } from '../../../log/format/log-error.ts';
 import type { Hosting, ServedNode } from '../../state/served-node.ts';
 import { problem, type Problem } from '../../wire/problem.ts';
-import type { FrameSender } from '../frame-sender.ts';
-import { endInMain, type EndReason, goneProblem } from '../group-end.ts';
-import { REPLAY_BYTES } from '../subscription.ts';
+import type { FrameSender } from '../wire/frame-sender.ts';
+import { endInMain, type EndReason, goneProblem } from '../wire/group-end.ts';
+import { REPLAY_BYTES } from '../entries/subscription.ts';
 import type { GroupCursor } from './cursors.ts';
 import type { GroupReader } from './group-reader.ts';
 

@@ -2,10 +2,10 @@
 import { sealOf } from '../../../projections/groups/seal.ts';
 import type { Group } from '../../../protocols/group/group.ts';
 import type { RecordedEntry } from '../../../protocols/group/history.ts';
-import { type BacklogStep, readBacklog, skipToSince } from '../backlog.ts';
-import { BatchBuilder, storedItem } from '../batch.ts';
-import type { Filter } from '../filter.ts';
-import type { FrameSender } from '../frame-sender.ts';
+import { type BacklogStep, readBacklog, skipToSince } from '../entries/backlog.ts';
+import { BatchBuilder, storedItem } from '../entries/batch.ts';
+import type { Filter } from '../entries/filter.ts';
+import type { FrameSender } from '../wire/frame-sender.ts';
 import type { Cursors, GroupCursor } from './cursors.ts';
 
 const FRAME_START = Buffer.from('{"kind":"group_entries","items":[');

@@ -13,12 +13,12 @@
 import type { Milliseconds } from '../../../base/time.ts';
 import type { Hosting, ServedNode } from '../../state/served-node.ts';
 import { problem, type Problem } from '../../wire/problem.ts';
-import type { Filter } from '../filter.ts';
-import type { FrameSender } from '../frame-sender.ts';
-import { endInMain, type EndReason, goneProblem } from '../group-end.ts';
-import type { SubscriptionHandle } from '../null-subscription.ts';
+import type { Filter } from '../entries/filter.ts';
+import type { FrameSender } from '../wire/frame-sender.ts';
+import { endInMain, type EndReason, goneProblem } from '../wire/group-end.ts';
+import type { SubscriptionHandle } from '../entries/null-subscription.ts';
 import { Cursors, type GroupCursor } from './cursors.ts';
-import type { JobFrame, JobsPosition } from './frames.ts';
+import type { JobFrame, JobsPosition } from '../wire/job-frames.ts';
 import { GroupQueue } from './group-queue.ts';
 import { GroupReader } from './group-reader.ts';
 import { checkAllHosted, type JobGroup, jobGroupsIn } from './job-groups.ts';

@@ -3,9 +3,12 @@
  * `laws/no-silent-gap.ts` checks the messages. The subscription code is real; only the websocket is simulated.
  */
 import { WebSocket } from 'ws';
-import { Hub } from '../../../../src/api/stream/hub.ts';
-import { FrameSender, type Socket } from '../../../../src/api/stream/frame-sender.ts';
-import { Subscription, type SubscriptionEnd } from '../../../../src/api/stream/subscription.ts';
+import { Hub } from '../../../../src/api/stream/entries/hub.ts';
+import { FrameSender, type Socket } from '../../../../src/api/stream/wire/frame-sender.ts';
+import {
+  Subscription,
+  type SubscriptionEnd,
+} from '../../../../src/api/stream/entries/subscription.ts';
 import type { Chance } from '../raft-core/chance.ts';
 import type { StreamFrame } from './law.ts';
 import type { Life } from './life.ts';

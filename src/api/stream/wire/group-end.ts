@@ -1,10 +1,10 @@
 /** Tells whether a group other than `main` has ended, and why. */
 import { z } from 'zod';
-import type { GroupId } from '../../log/format/group.ts';
-import { type GroupRow, GROUPS, parseGroupName } from '../../projections/groups/group-table.ts';
-import { sealedLog } from '../../projections/groups/sealed-logs.ts';
-import type { Group } from '../../protocols/group/group.ts';
-import { problem, type Problem } from '../wire/problem.ts';
+import type { GroupId } from '../../../log/format/group.ts';
+import { type GroupRow, GROUPS, parseGroupName } from '../../../projections/groups/group-table.ts';
+import { sealedLog } from '../../../projections/groups/sealed-logs.ts';
+import type { Group } from '../../../protocols/group/group.ts';
+import { problem, type Problem } from '../../wire/problem.ts';
 
 export const END_REASON = z.enum(['sealed', 'destroyed', 'deleted']);
 export type EndReason = z.output<typeof END_REASON>;

@@ -2,10 +2,10 @@
  * A no-op subscription for a connection that only proposes (`after=none`). It sends no entries and does not join the
  * hub. It keeps the group loaded for further proposals.
  */
-import type { Group } from '../../protocols/group/group.ts';
-import type { Problem } from '../wire/problem.ts';
-import type { FrameSender } from './frame-sender.ts';
-import type { JobsPosition } from './jobs/frames.ts';
+import type { Group } from '../../../protocols/group/group.ts';
+import type { Problem } from '../../wire/problem.ts';
+import type { FrameSender } from '../wire/frame-sender.ts';
+import type { JobsPosition } from '../wire/job-frames.ts';
 import type { Subscription } from './subscription.ts';
 
 /** The interface through which a connection drives every kind of subscription. */

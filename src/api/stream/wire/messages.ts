@@ -11,18 +11,18 @@
  * ```
  */
 import { z } from 'zod';
-import type { FieldError } from '../wire/problem.ts';
+import type { FieldError } from '../../wire/problem.ts';
 import {
   locateUnder,
   malformedJsonError,
   noSuchField,
   pointerTo,
-} from '../validation/field-errors.ts';
-import { ANYTHING, memberOf, outlineOf } from '../validation/outline.ts';
-import { parse } from '../validation/parse.ts';
-import { CALL_METHODS } from '../endpoint/call-router.ts';
-import { RESUME } from './jobs/frames.ts';
-import { readJson } from '../../base/json.ts';
+} from '../../validation/field-errors.ts';
+import { ANYTHING, memberOf, outlineOf } from '../../validation/outline.ts';
+import { parse } from '../../validation/parse.ts';
+import { CALL_METHODS } from '../../endpoint/call-router.ts';
+import { RESUME } from './job-frames.ts';
+import { readJson } from '../../../base/json.ts';
 
 const FRAME_MESSAGES_MAX = 1000;
 

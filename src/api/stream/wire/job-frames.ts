@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { GROUP_ID, INCARNATION } from '../../../projections/groups/group-table.ts';
 import { HISTORY_ID } from '../../../projections/state-machine/histories.ts';
 import { LogEntry } from '../../responses/log.ts';
-import { END_REASON } from '../group-end.ts';
+import { END_REASON } from './group-end.ts';
 
 const PATCH = z
   .record(z.string(), z.union([z.int(), z.string(), z.null()]))

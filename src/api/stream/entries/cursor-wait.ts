@@ -10,12 +10,12 @@
  *
  * The cursor may also name a history that this node has not applied yet.
  */
-import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Group } from '../../protocols/group/group.ts';
-import type { Cursor } from '../../protocols/group/lineage.ts';
-import type { AppliedIndexWaiter } from '../state/applied-index.ts';
-import { withTimeout } from '../../base/deadline.ts';
-import { problem, type Problem } from '../wire/problem.ts';
+import type { Clock, Milliseconds } from '../../../base/time.ts';
+import type { Group } from '../../../protocols/group/group.ts';
+import type { Cursor } from '../../../protocols/group/lineage.ts';
+import type { AppliedIndexWaiter } from '../../state/applied-index.ts';
+import { withTimeout } from '../../../base/deadline.ts';
+import { problem, type Problem } from '../../wire/problem.ts';
 
 /**
  * The timeout for each of the two steps, getting the read index and applying it. After it, the client must reconnect.

@@ -16,16 +16,16 @@
  * A node limits the number of subscribers that read the log concurrently. At that limit, a subscriber with a slow
  * client stops reading and resumes later.
  */
-import { Compacted } from '../../log/format/log-error.ts';
-import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { Group } from '../../protocols/group/group.ts';
-import type { RecordedEntry } from '../../protocols/group/history.ts';
-import type { NodeMemory } from '../../protocols/group/node-memory.ts';
+import { Compacted } from '../../../log/format/log-error.ts';
+import type { Clock, Milliseconds } from '../../../base/time.ts';
+import type { Group } from '../../../protocols/group/group.ts';
+import type { RecordedEntry } from '../../../protocols/group/history.ts';
+import type { NodeMemory } from '../../../protocols/group/node-memory.ts';
 import { type BacklogStep, readBacklog, skipToSince } from './backlog.ts';
 import { type Batch, BatchBuilder, NO_ITEMS, storedItem } from './batch.ts';
 import type { Filter } from './filter.ts';
 import type { Hub } from './hub.ts';
-import type { FrameSender } from './frame-sender.ts';
+import type { FrameSender } from '../wire/frame-sender.ts';
 
 /** The id of the subscription that the URL's query creates. */
 const IMPLICIT = 1;

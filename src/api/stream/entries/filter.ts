@@ -1,12 +1,12 @@
 /** Selects the entries for a subscriber, and their form. */
-import type { Milliseconds } from '../../base/time.ts';
+import type { Milliseconds } from '../../../base/time.ts';
 import {
   createDecodedMatcher,
   type DecodedMatcher,
   type EntryCriteria,
-} from '../../projections/history/entry-matcher.ts';
-import { criteriaOf, type EntryQuery } from '../endpoint/entry-query.ts';
-import { resolveTime } from '../endpoint/time-field.ts';
+} from '../../../projections/history/entry-matcher.ts';
+import { criteriaOf, type EntryQuery } from '../../endpoint/entry-query.ts';
+import { resolveTime } from '../../endpoint/time-field.ts';
 
 /** Filters with the same `text` are equivalent. */
 export interface Filter {

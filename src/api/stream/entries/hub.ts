@@ -10,11 +10,11 @@
  * There are no per-subscriber queues, so a slow subscriber costs only a cursor. Nothing is cached or encoded while
  * there are no subscribers. An entry wakes only the subscribers whose criteria it meets (`audience.ts`).
  */
-import { BEGIN_HISTORY } from '../../projections/state-machine/histories.ts';
-import type { AppliedEntry } from '../../projections/state-machine/state-machine.ts';
-import { memoryOf } from '../../projections/tables/row-bytes.ts';
-import type { Group } from '../../protocols/group/group.ts';
-import { ENTRY_BYTES_MAX, fits } from '../endpoint/entry-text.ts';
+import { BEGIN_HISTORY } from '../../../projections/state-machine/histories.ts';
+import type { AppliedEntry } from '../../../projections/state-machine/state-machine.ts';
+import { memoryOf } from '../../../projections/tables/row-bytes.ts';
+import type { Group } from '../../../protocols/group/group.ts';
+import { ENTRY_BYTES_MAX, fits } from '../../endpoint/entry-text.ts';
 import { Audience } from './audience.ts';
 import { type Batch, BatchBuilder, Item } from './batch.ts';
 import { EVERYTHING, type Filter } from './filter.ts';

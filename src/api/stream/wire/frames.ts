@@ -1,11 +1,11 @@
 /** The frames that a node sends on the stream. `messages.ts` has those of the client. */
 import { z } from 'zod';
-import { COUNT, INDEX } from '../../projections/state-machine/fields.ts';
-import { LogEntry } from '../responses/log.ts';
-import { Problem, Written } from '../responses/parts.ts';
-import { ChangesFrame } from '../watch/frames.ts';
-import type { Problem as BuiltProblem } from '../wire/problem.ts';
-import { JOB_FRAMES } from './jobs/frames.ts';
+import { COUNT, INDEX } from '../../../projections/state-machine/fields.ts';
+import { LogEntry } from '../../responses/log.ts';
+import { Problem, Written } from '../../responses/parts.ts';
+import { ChangesFrame } from '../../watch/frames.ts';
+import type { Problem as BuiltProblem } from '../../wire/problem.ts';
+import { JOB_FRAMES } from './job-frames.ts';
 import { REF } from './messages.ts';
 
 function frame<Kind extends string, Shape extends z.ZodRawShape>(

@@ -1,12 +1,12 @@
 /**
  * A batch holds consecutive entries that match a filter. It is encoded as JSON once and shared by all its subscribers.
  */
-import { decodeEntry, type Entry } from '../../log/format/command.ts';
-import { DecodedEntry, type DecodedMatcher } from '../../projections/history/entry-matcher.ts';
-import type { Outcome } from '../../projections/state-machine/outcome.ts';
-import { decodeOutcome } from '../../projections/state-machine/stored-outcome.ts';
-import type { RecordedEntry } from '../../protocols/group/history.ts';
-import { ENTRY_BYTES_MAX, entryText, wholeEntryText } from '../endpoint/entry-text.ts';
+import { decodeEntry, type Entry } from '../../../log/format/command.ts';
+import { DecodedEntry, type DecodedMatcher } from '../../../projections/history/entry-matcher.ts';
+import type { Outcome } from '../../../projections/state-machine/outcome.ts';
+import { decodeOutcome } from '../../../projections/state-machine/stored-outcome.ts';
+import type { RecordedEntry } from '../../../protocols/group/history.ts';
+import { ENTRY_BYTES_MAX, entryText, wholeEntryText } from '../../endpoint/entry-text.ts';
 import type { Filter } from './filter.ts';
 
 /** The limits of one frame. An entry that would push a frame over the client's size limit starts a new frame. */

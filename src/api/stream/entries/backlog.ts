@@ -1,7 +1,7 @@
 /** Reads from a log the entries that a subscriber has yet to get. */
-import { yieldTurn } from '../../base/real-clock.ts';
-import { lastBefore, searchHistory } from '../../protocols/group/history-search.ts';
-import type { History, RecordedEntry } from '../../protocols/group/history.ts';
+import { yieldTurn } from '../../../base/real-clock.ts';
+import { lastBefore, searchHistory } from '../../../protocols/group/history-search.ts';
+import type { History, RecordedEntry } from '../../../protocols/group/history.ts';
 import type { Filter } from './filter.ts';
 
 export interface BacklogStep {

@@ -8,7 +8,7 @@
  * After a failover or a restart, a whole fleet resumes at cursors from before the audience began. The first subscribers
  * read that part of the log, and the others skip the entries that these found not to match.
  */
-import type { DecodedEntry, DecodedMatcher } from '../../projections/history/entry-matcher.ts';
+import type { DecodedEntry, DecodedMatcher } from '../../../projections/history/entry-matcher.ts';
 import { IndexRuns } from './index-runs.ts';
 
 /** A subscriber that is behind by more matching entries than this examines each entry. */

@@ -2,9 +2,9 @@
 import {
   createDecodedMatcher,
   type DecodedMatcher,
-} from '../../projections/history/entry-matcher.ts';
-import { isItemOf } from '../../projections/work-queue/machine-tokens.ts';
-import type { Group } from '../../protocols/group/group.ts';
+} from '../../../projections/history/entry-matcher.ts';
+import { isItemOf } from '../../../projections/work-queue/machine-tokens.ts';
+import type { Group } from '../../../protocols/group/group.ts';
 import type { Filter } from './filter.ts';
 
 const ANY = (): boolean => true;

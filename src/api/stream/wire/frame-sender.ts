@@ -15,9 +15,9 @@
  * time and is closed if its client reads nothing for 5 s.
  */
 import { WebSocket } from 'ws';
-import type { Clock, Milliseconds } from '../../base/time.ts';
-import type { ByteBudget } from '../../base/byte-budget.ts';
-import { offHeap } from '../wire/off-heap.ts';
+import type { Clock, Milliseconds } from '../../../base/time.ts';
+import type { ByteBudget } from '../../../base/byte-budget.ts';
+import { offHeap } from '../../wire/off-heap.ts';
 import type { NodeFrame } from './frames.ts';
 
 const BUFFERED_HIGH = 1024 * 1024;
