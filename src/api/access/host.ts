@@ -62,15 +62,9 @@ function matchesName(name: string, known: ReadonlySet<string>): boolean {
 function isSameSite(origin: string, host: string | undefined, known: ReadonlySet<string>): boolean {
   const authority = authorityOf(origin);
   if (authority === undefined) return false;
-  return (
-    authority === host ||
-    (isNotLocalhost(authority) && matchesName(String(hostIn(authority)), known))
-  );
-}
-
-/** Excludes `localhost`, because any program on the browser's machine can serve pages under that name. */
-function isNotLocalhost(authority: string): boolean {
-  return hostIn(authority) !== 'localhost';
+  // Any program on the browser's machine can serve pages on loopback.
+  const isNamed = !LOOPBACK.test(authority) && matchesName(String(hostIn(authority)), known);
+  return authority === host || isNamed;
 }
 
 function authorityOf(origin: string): string | undefined {

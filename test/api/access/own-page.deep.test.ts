@@ -92,7 +92,6 @@ test('a listed page reads, writes and subscribes with its token, and never with 
   expect(await subscribeIn(page, node.url, [])).toBe('refused');
   expect(await fetchIn(page, lock, { credentials: 'include' })).toBe('blocked');
 
-  await page.context().clearCookies();
   await page.goto(await serveExample());
   expect(await fetchIn(page, lock, { headers: bearer })).toBe('blocked');
   expect(await subscribeIn(page, node.url, protocols)).toBe('refused');
