@@ -6,7 +6,8 @@ import { z } from 'zod';
 import type { JsonSchema } from '../../src/api/openapi/json-schemas.ts';
 import type { OpenApiDocument } from '../../src/api/openapi/openapi.ts';
 import { connect } from '../../src/client/client.ts';
-import { type Member, startCluster } from '../api/running-cluster.ts';
+import { RULES_VERSION, rulesInForce } from '../../src/projections/state-machine/rules.ts';
+import { type Member, started } from '../api/running-cluster.ts';
 import { until } from '../support/condition.ts';
 
 type Frame = Readonly<Record<string, unknown>> & { readonly kind: string };
@@ -113,7 +114,10 @@ function expectDescribed(document: OpenApiDocument, union: JsonSchema, frames: r
 }
 
 test('OpenAPI and /docs describe each frame of both directions', async () => {
-  const [member] = (await startCluster(1)) as [Member];
+  // A new group has no leader until its first election timeout.
+  const member = await started('n1', { RAFT_ELECTION: '500ms' });
+  const { tables } = member.node.main.machine;
+  await until('the newest rules are in force', () => rulesInForce(tables) === RULES_VERSION);
   const document = (await member.ask('/openapi.json')).body as unknown as OpenApiDocument;
   const page = await (await fetch(`${member.node.url}/docs`)).text();
   const recorder = new Recorder(member);
