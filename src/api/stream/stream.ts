@@ -60,8 +60,12 @@ const CONNECTIONS_MAX = 10_000;
 const CONNECTION_BYTES = 12 * 1024;
 const HEARTBEAT_MS = 5000;
 /** Heartbeats go out in slices, because writing to thousands of sockets at once would delay those of Raft. */
-export const BEATS_MAX = 100;
+export const BEATS_MAX = 25;
 const SLICE_PAUSE_MS = 10;
+/** The slice for new changes of watches. With a shorter one, writes take so much of each turn that a delay lasts. */
+const LIVE_SLICE_MS = 20;
+/** The slice for first rows and backlogs. A write takes several turns, and waits for one slice in each. */
+const BACKLOG_SLICE_MS = 2;
 export const STREAM_PATH = '/v1/stream';
 /** The role required to subscribe and read. A proposal requires the role of its command. */
 export const STREAM_ROLE = 'reader';
@@ -174,8 +178,8 @@ export class Streams {
     this.#callsOf = callsOf;
     this.#slices = new TimeSlicer(node.clock);
     this.#watches = new Watches(node, options.endpoints, {
-      slices: this.#slices,
-      liveSlices: new TimeSlicer(node.clock),
+      slices: new TimeSlicer(node.clock, BACKLOG_SLICE_MS),
+      liveSlices: new TimeSlicer(node.clock, LIVE_SLICE_MS),
       onFault: (error) => log.error({ err: error }, 'watch_failed'),
     });
   }

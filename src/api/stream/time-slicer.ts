@@ -13,11 +13,13 @@ const SLICE_MS: Milliseconds = 5;
 
 export class TimeSlicer {
   readonly #clock: Clock;
+  readonly #length: Milliseconds;
   #endsAt: Milliseconds | undefined;
   #waiting: (() => void)[] = [];
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, length = SLICE_MS) {
     this.#clock = clock;
+    this.#length = length;
   }
 
   /** Whether the slice of this event-loop turn is used up. The first read starts the slice. */
@@ -34,7 +36,7 @@ export class TimeSlicer {
 
   #begin(now: Milliseconds): Milliseconds {
     setImmediate(() => this.#end());
-    return now + SLICE_MS;
+    return now + this.#length;
   }
 
   #end(): void {

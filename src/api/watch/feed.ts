@@ -11,6 +11,7 @@ import { Deque } from '../../base/deque.ts';
 import { EarlierState, type EntryUndo } from '../../projections/history/earlier-state.ts';
 import type { AppliedEntry, Position } from '../../projections/state-machine/state-machine.ts';
 import type { Group } from '../../protocols/group/group.ts';
+import type { FilteredList } from '../endpoint/list-query.ts';
 import type { ListSource } from '../endpoint/list-source.ts';
 import { Pin } from './pin.ts';
 import { type EntryChanges, type RowChange, tablesOf, takeBack } from './row-changes.ts';
@@ -75,11 +76,14 @@ export class Feed {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  /** Returns the entries that changed the list after one index and up to another. */
-  between(after: number, upTo: number): readonly EntryChanges[] {
+  /** Returns the entries that changed a filtered list after one index and up to another. */
+  between(after: number, upTo: number, filtered: FilteredList): readonly EntryChanges[] {
     const found: Stored[] = [];
-    for (let at = this.#countUpTo(after); this.#indexAt(at) <= upTo; at++)
-      found.push(this.#entries.at(at) as Stored);
+    const concerns = (change: RowChange): boolean => change.concerns(filtered);
+    for (let at = this.#countUpTo(after); this.#indexAt(at) <= upTo; at++) {
+      const entry = this.#entries.at(at) as Stored;
+      if (entry.changes.some(concerns)) found.push(entry);
+    }
     return found;
   }
 
@@ -91,6 +95,11 @@ export class Feed {
       if (left < 0) break;
     }
     return this.#indexAt(at);
+  }
+
+  /** Whether `trim` is worth the search for watches that are behind. */
+  get isLarge(): boolean {
+    return this.#exceeds(2 * BYTES_KEPT);
   }
 
   /** Drops the oldest entries. Called when the watches have been offered all entries up to `offered`. */

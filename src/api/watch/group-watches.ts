@@ -103,9 +103,11 @@ export class GroupWatches {
   }
 
   #trim(offered: number): void {
+    const feeds = [...this.#feeds.values()].map(({ feed }) => feed);
+    if (!feeds.some(({ isLarge }) => isLarge)) return;
     const behind = [...this.#audiences.values()].filter(hasMemberBehind);
     const needed = new Set(behind.flatMap(({ lists }) => lists.map(({ feed }) => feed)));
-    for (const { feed } of this.#feeds.values()) feed.trim(offered, needed.has(feed));
+    for (const feed of feeds) feed.trim(offered, needed.has(feed));
   }
 }
 

@@ -36,6 +36,10 @@ export class RowChange {
     this.bytes = CHANGE_BYTES + memoryOf(view ?? before);
   }
 
+  concerns(filtered: FilteredList): boolean {
+    return isIn(filtered, this.#after) || isIn(filtered, this.#before);
+  }
+
   /** Returns the item for a watch with this filter, or undefined if the change does not concern it. */
   itemFor(filtered: FilteredList, list: number, index: number): string | undefined {
     if (isIn(filtered, this.#after)) return putText(list, this.#key, index, this.#json());

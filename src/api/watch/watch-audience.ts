@@ -7,7 +7,7 @@ import type { FilteredList } from '../endpoint/list-query.ts';
 import type { Feed } from './feed.ts';
 import { frameText, syncedText } from './frames.ts';
 import { FRAME_LENGTH_MAX } from './packing.ts';
-import { itemsOf } from './row-changes.ts';
+import { type EntryChanges, itemsOf } from './row-changes.ts';
 
 /** The estimated memory of the changes in one batch, unless one entry has more. */
 const BATCH_BYTES_MAX = 1024 * 1024;
@@ -28,6 +28,13 @@ export interface AudienceMember {
   readonly isBehind: boolean;
   /** Called when entries have matched. There is no shared frame if their items need several frames. */
   offer(shared: SharedFrame | undefined): void;
+}
+
+/** The changes of one entry in one of the lists. */
+interface Part {
+  readonly entry: EntryChanges;
+  readonly filtered: FilteredList;
+  readonly list: number;
 }
 
 /** No entry after `from` and up to `to` matches. */
@@ -74,13 +81,11 @@ export class WatchAudience {
 
   /** Returns the items of some entries, in the order of the log. Later trimming of the feeds does not affect them. */
   items(after: number, upTo: number): Iterable<string> {
-    const parts = this.lists.flatMap(({ feed, filtered }, list) =>
-      feed.between(after, upTo).map((entry) => ({ entry, filtered, list })),
-    );
-    parts.sort((one, other) => one.entry.index - other.entry.index);
-    return (function* () {
-      for (const { entry, filtered, list } of parts) yield* itemsOf(entry, filtered, list);
-    })();
+    const parts: Part[] = [];
+    for (const [list, { feed, filtered }] of this.lists.entries())
+      for (const entry of feed.between(after, upTo, filtered))
+        parts.push({ entry, filtered, list });
+    return parts.length === 0 ? [] : itemsInOrder(parts);
   }
 
   /** Tests the new entries, and offers them to the members if any match. It may pause at each `yield`. */
@@ -99,6 +104,11 @@ export class WatchAudience {
     this.#quiet = { from: upTo, to: upTo };
     for (const member of this.members) yield member.offer(shared);
   }
+}
+
+function* itemsInOrder(parts: readonly Part[]): Generator<string> {
+  const sorted = parts.toSorted((one, other) => one.entry.index - other.entry.index);
+  for (const { entry, filtered, list } of sorted) yield* itemsOf(entry, filtered, list);
 }
 
 function skipOver({ from, to }: QuietRange, index: number): number {

@@ -89,9 +89,15 @@ export class Watch {
 
   /** Sends the heartbeat: `synced` if the client has all changes, and otherwise an empty frame. */
   progress(): void {
-    if (this.isBehind) this.#options.outlet.sendFrame(frameText([]));
-    else this.#send(this.#audience.skip(this.#index), []);
+    this.#options.outlet.sendFrame(frameText(this.isBehind ? [] : [this.#skipAhead()]));
     this.pump();
+  }
+
+  /** Moves over the entries that do not match, and returns the `synced` that says so. */
+  #skipAhead(): string {
+    this.#index = this.#audience.skip(this.#index);
+    this.#told = this.#index;
+    return this.#synced();
   }
 
   offer(shared: SharedFrame | undefined): void {
