@@ -86,10 +86,10 @@ const DEFAULTS = {
 const STREAM: Endpoint = {
   method: 'GET',
   path: STREAM_PATH,
-  summary: 'Open a websocket that sends entries as they are applied, and takes proposals.',
+  summary: 'Open a websocket that sends entries or the changes of lists, and takes proposals.',
   role: STREAM_ROLE,
   query: STREAM_QUERY,
-  problems: ['unknown-group', 'backpressure', 'behind', 'no-leader'],
+  problems: ['unknown-group', 'not-found', 'backpressure', 'behind', 'no-leader'],
   reply: () => refusal(NOT_AN_UPGRADE),
 };
 
