@@ -19,7 +19,7 @@ export const PUBLISHED: Readonly<Record<string, Sizes>> = {
   workers: { rounds: 3, jobs: 120_000 },
   'workers-3': { rounds: 2, jobs: 80_000 },
   adding: { rounds: 3 },
-  watches: { rounds: 3, seconds: 5 },
+  watches: { rounds: 3, seconds: 15 },
   past: { rounds: 3 },
   why: { rounds: 3 },
   failover: { rounds: 2, times: 8 },
