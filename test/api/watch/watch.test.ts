@@ -117,14 +117,16 @@ test('items that retention drops are removed, and rows above 1 MiB arrive whole'
 
 test('equal watches share the test of their filter and the JSON of a row', async () => {
   await start();
-  const paths = ['/v1/work?queue=default&prefix=w', '/v1/work?prefix=w&queue=default', '/v1/work'];
+  const equal = ['/v1/work?queue=default&prefix=w', '/v1/work?prefix=w&queue=default'];
+  const paths = [...equal, ...equal, '/v1/work'];
   const all = await Promise.all(paths.map((path) => watch(path).reaches(head())));
   const stringify = vi.spyOn(JSON, 'stringify');
   const startsWith = vi.spyOn(String.prototype, 'startsWith');
   await propose('add_work', { work_id: 'w1' });
   for (const watching of all) await watching.reaches(head());
   expect(stringify.mock.calls.filter(([value]) => value?.added_index > 0)).toHaveLength(1);
-  expect(startsWith.mock.calls.filter(([prefix]) => prefix === 'w')).toHaveLength(1);
+  // Once to find the entry, and once to make its item.
+  expect(startsWith.mock.calls.filter(([prefix]) => prefix === 'w')).toHaveLength(2);
 });
 
 test('the first rows are of one index, however long the client takes, and all changes follow', async () => {
